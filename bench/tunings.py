@@ -37,7 +37,7 @@ SWITCHES: dict[str, dict[str, tuple[str, ...]]] = {
         "prefetch": ("if (pairs.claims_by_prefetch)", "if (!OFF && pairs.claims_by_prefetch)")},
     "libpvm/busy_wait.c": {"read_first": ("if (is_far && plan", "if (!OFF && is_far && plan")},
     "libgpvm/items.c": {"in_place": ("if (bytes >= FAR", "if (!OFF && bytes >= FAR")},
-    "libgpvm/planned.c": {"in_place": ("safe = is_makeshift", "safe = OFF || is_makeshift")}}
+    "libgpvm/planned.c": {"in_place": ("safe = run", "safe = OFF ? (struct plan_range){0} : run")}}
 SWITCHED = [tuning for switches in SWITCHES.values() for tuning in switches]
 PRELUDE = """#include <stdlib.h>
 static int bench_off;

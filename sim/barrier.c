@@ -15,7 +15,7 @@
 enum { HOSTS_MAX = 11, MEMBERS_MAX = 20, STEPS = 24, LIMIT_S = 200, NAME_BYTES = 16 };
 enum { HANDOVER = 10 }; /* about the first step with tokens */
 
-enum step { STEP_BARRIER, STEP_FREEZE, STEP_TRY, STEP_AGREE };
+enum step { STEP_BARRIER, STEP_FREEZE, STEP_AGREE };
 enum fault {
     FAULT_BLACKOUT,
     FAULT_CUT,
@@ -40,13 +40,11 @@ struct member {
     struct run *run;
     struct sim_host *host;
     uint32_t tid;
-    int turn;    /* -1 = it joins */
-    int swapped; /* the try that it makes after the next barrier; 0 = none */
-    bool waits;  /* for an answer */
+    int turn;   /* -1 = it joins */
+    bool waits; /* for an answer */
     bool is_finished;
     bool is_lost;
     uint64_t next_ns; /* it computes until then */
-    uint64_t tries;
     struct result results[STEPS];
 };
 
@@ -84,13 +82,6 @@ static struct sim_task *task_of(const struct member *member)
 static bool is_lost(const struct member *member)
 {
     return member->is_lost || !sim_host_is_running(member->host) || member->host->removed;
-}
-
-static int step_of(const struct member *member)
-{
-    if (member->swapped && member->turn == member->swapped)
-        return member->turn + 1;
-    return member->swapped && member->turn == member->swapped + 1 ? member->swapped : member->turn;
 }
 
 /* ---- checks ---- */
@@ -165,7 +156,7 @@ static void check_survivors(struct run *run)
 static void take_result(struct member *member, const struct message *answer)
 {
     struct run *run = member->run;
-    const int step = step_of(member);
+    const int step = member->turn;
     const int32_t status = answer->type == TM_DONE ? answer->tm_done.status : 0;
     struct result *result = &member->results[step];
     if (run->steps[step] == STEP_AGREE && status > 0)
@@ -230,15 +221,12 @@ static void send_and_meet(struct member *member, struct result *result)
 static void call_step(struct member *member)
 {
     struct run *run = member->run;
-    const enum step step = run->steps[step_of(member)];
+    const enum step step = run->steps[member->turn];
     struct message message = {.type = TM_VIEW, .tm_view = {.name = GROUP, .kind = WIRE_VIEW_AGREE}};
-    struct result *result = &member->results[step_of(member)];
+    struct result *result = &member->results[member->turn];
     result->is_called = true;
     result->called_ns = run->world->now_ns;
-    if (step == STEP_TRY) {
-        message.tm_view.kind = WIRE_VIEW_TRY;
-        message.tm_view.number = ++member->tries;
-    } else if (step != STEP_AGREE) {
+    if (step != STEP_AGREE) {
         message = (struct message){
             .type = TM_BARRIER,
             .tm_barrier = {.name = GROUP, .kind = step == STEP_FREEZE, .count = (int)run->size}};
@@ -285,8 +273,7 @@ static uint64_t run_member(struct member *member)
     if (member->next_ns > now_ns || !sim_task_can_act(task_of(member)))
         return MAX_OF(member->next_ns, now_ns + 1000);
     if (member->turn < 0)
-        request(member,
-                (struct message){.type = TM_JOIN_VIEWING, .tm_join_viewing = {.name = GROUP}});
+        request(member, (struct message){.type = TM_JOINGROUP, .tm_joingroup = {.name = GROUP}});
     else if (member->turn == STEPS || member == &member->run->guest)
         finish(member);
     else
@@ -405,25 +392,18 @@ static void draw_program(struct run *run)
     const bool is_frozen = rng_chance(run->rng, 300000);
     run->steps[0] = is_frozen ? STEP_FREEZE : STEP_BARRIER;
     for (int i = 1 + run->calm_steps; i < STEPS && !is_frozen; i++) {
-        if (rng_chance(run->rng, 300000))
-            run->steps[i] = rng_chance(run->rng, 800000) ? STEP_TRY : STEP_AGREE;
+        if (rng_chance(run->rng, 60000))
+            run->steps[i] = STEP_AGREE;
     }
     /* Never last: the call that it is for must follow. */
     if (is_frozen && run->size % 2 && (int)run->size > run->calm_steps)
         run->steps[run->size] = STEP_AGREE;
-    /* A root may reduce after a barrier that its givers call after the reduction. */
-    for (int i = 1; i + 1 < STEPS; i++) {
-        if (run->steps[i] == STEP_TRY && run->steps[i + 1] == STEP_BARRIER &&
-            rng_chance(run->rng, 100000))
-            run->members[0].swapped = i;
-    }
 }
 
 static void give_tokens(struct run *run)
 {
     run->group = (struct sim_barrier_group){GROUP, run->tids, run->size, run->slow_ppm / 20};
-    run->is_disturbed = run->slow_ppm || run->members[0].swapped ||
-                        run->world->net.standard.loss_ppm;
+    run->is_disturbed = run->slow_ppm || run->world->net.standard.loss_ppm;
     for (uint32_t i = 0; i < run->size; i++) {
         run->tids[i] = (int)run->members[i].tid;
         sim_call_create(task_of(&run->members[i]), &run->group);
@@ -500,6 +480,6 @@ void sim_barrier_run(uint64_t seed, uint32_t shown, void (*write)(void *context,
                    words);
     else if (busy)
         str_format(outcome->reason, sizeof(outcome->reason), "t%x waits for ever in step %d",
-                   busy->tid, step_of(busy));
+                   busy->tid, busy->turn);
     sim_world_destroy(world);
 }

@@ -69,9 +69,8 @@ static bool join(struct series *series)
     sim_run_for(series->world, SIM_NS_PER_S);
     series->busy = series->size;
     for (uint32_t i = 0; i < series->size; i++)
-        sim_task_request(
-            series->members[i].task,
-            &(struct message){.type = TM_JOIN_VIEWING, .tm_join_viewing = {.name = GROUP}});
+        sim_task_request(series->members[i].task,
+                         &(struct message){.type = TM_JOINGROUP, .tm_joingroup = {.name = GROUP}});
     return wait_for_all(series);
 }
 

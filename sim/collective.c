@@ -273,7 +273,7 @@ static void begin(struct sim_world *world, struct rng *rng, uint32_t number,
         sim_group_ask(recruit, SIM_GROUP_JOIN, number);
         return;
     }
-    if (!root || client_identity(root->client)->protocol < ROLL_TASK_PROTOCOL)
+    if (!root)
         return;
     const uint64_t group = node_group_id(root->proc->host->node, sim_group_name(number, name));
     if (!group)

@@ -76,9 +76,7 @@ void sim_group_ask(struct sim_task *task, enum sim_group_what what, uint32_t num
     if (member->is_asked)
         return;
     struct message message = {.type = TM_JOINGROUP, .tm_joingroup = {.name = name}};
-    if (what == SIM_GROUP_JOIN && number != 1) /* that group has the library of a release */
-        message = (struct message){.type = TM_JOIN_VIEWING, .tm_join_viewing = {.name = name}};
-    else if (what == SIM_GROUP_READ)
+    if (what == SIM_GROUP_READ)
         message = (struct message){.type = TM_GROUP, .tm_group = {.name = name}};
     else if (what == SIM_GROUP_BARRIER)
         message = (struct message){.type = TM_BARRIER,

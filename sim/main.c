@@ -47,7 +47,7 @@ static int usage(void)
         "       pvmsim teams FROM COUNT [--trace=...]     a team under faults\n"
         "       pvmsim recovery MEMBERS...                a table of the rounds of a recovery\n"
         "       pvmsim plans FROM COUNT                   collective operations under faults\n"
-        "       pvmsim plan-cost [--old|--cores] OPERATION HOST,HOST,... BYTES...    a HOST for "
+        "       pvmsim plan-cost [--cores] OPERATION HOST,HOST,... BYTES...    a HOST for "
         "each member\n"
         "       pvmsim scale HOSTS...                     a table of what a host costs\n"
         "       pvmsim soak [--hosts N] [--minutes M] [--seed S] [--pause MS] [--trace=...]\n"
@@ -519,9 +519,8 @@ static bool parse_hosts(char *text, struct sim_plans_call *call)
 
 static int command_plan_cost(int argc, char **argv)
 {
-    struct sim_plans_call call = {.has_old_member = argc > 0 && str_equal(argv[0], "--old"),
-                                  .has_cores = argc > 0 && str_equal(argv[0], "--cores")};
-    const int first = call.has_old_member || call.has_cores ? 1 : 0;
+    struct sim_plans_call call = {.has_cores = argc > 0 && str_equal(argv[0], "--cores")};
+    const int first = call.has_cores ? 1 : 0;
     if (argc < first + 3 || !parse_operation(argv[first], &call) ||
         !parse_hosts(argv[first + 1], &call))
         return usage();

@@ -50,8 +50,8 @@ struct member {
     struct world *world;
     int instance;
     int number; /* of its call */
-    bool is_in_call, is_done, is_dead, may_be_lean, falls_back;
-    struct run_knowledge known;
+    bool is_in_call, is_done, is_dead, falls_back;
+    enum run_cores cores;
     const struct call *call;
     int *counts[2]; /* of an uneven call: taken and given */
     struct history history;
@@ -64,14 +64,13 @@ struct member {
 };
 
 struct world {
-    struct rng chance;    /* of the interleaving */
-    bool is_hesitant;     /* a message that has come may seem not to have */
-    int era;              /* 2 when the survivors call again */
-    bool are_apart;       /* they have not finished the same calls */
-    bool are_lean;        /* the members know that from the start, and of the later plans too */
-    int old_member;       /* 1 + one that lacks the lean plans, or 0 */
-    int without_shortcut; /* 1 + one that lacks only the shortcut, or 0 */
-    int without_core;     /* 1 + one on a crowded site, or 0 */
+    struct rng chance;       /* of the interleaving */
+    bool is_hesitant;        /* a message that has come may seem not to have */
+    int era;                 /* 2 when the survivors call again */
+    bool are_apart;          /* they have not finished the same calls */
+    bool starts_in_fallback; /* so that the first call has the plain plan */
+    bool know_cores;         /* the members need no greeting */
+    int without_core;        /* 1 + one on a crowded site, or 0 */
     int seats;
     int *tids;
     struct member *members;
@@ -330,16 +329,11 @@ static void check_error(struct member *member)
 static void check_knowledge(const struct member *member)
 {
     struct world *world = member->world;
-    if (world->old_member || world->without_core)
-        demand(world, member->known.stripes != RUN_IN_ALL,
-               "a member without stripes goes unnoticed");
-    else if (member->run.status == 0 && member->plan.has_stripes && world->fault == FAULT_NONE)
-        demand(world, member->known.stripes == RUN_IN_ALL, "the stripes stay unused");
-    if (world->old_member || world->without_shortcut)
-        demand(world, member->known.shortcut != RUN_IN_ALL,
-               "a member without the shortcut goes unnoticed");
-    else if (member->run.status == 0 && member->plan.has_shortcut && world->fault == FAULT_NONE)
-        demand(world, member->known.shortcut == RUN_IN_ALL, "the shortcut stays unused");
+    if (world->without_core)
+        demand(world, member->cores != RUN_IN_ALL, "a member without a core goes unnoticed");
+    else if (member->run.status == 0 && member->plan.has_stripes && world->fault == FAULT_NONE &&
+             !(member->run.head.kind & RUN_KIND_FALLBACK))
+        demand(world, member->cores == RUN_IN_ALL, "the stripes stay unused");
 }
 
 /* ---- members ---- */
@@ -404,11 +398,8 @@ static void begin_call(struct member *member)
     const struct line *line = &world->line;
     const size_t kind = call->operation | (call->is_whole ? 1U << 4 : 0) |
                         (call->is_ordered ? 1U << 5 : 0) | call->item_bytes % KIND_PRIME << 6;
-    if (world->old_member == 1 + member->instance ||
-        world->without_shortcut == 1 + member->instance)
-        member->known.shortcut = RUN_LACKING;
-    if (world->old_member == 1 + member->instance || world->without_core == 1 + member->instance)
-        member->known.stripes = RUN_LACKING;
+    if (world->without_core == 1 + member->instance)
+        member->cores = RUN_LACKING;
     member->task = (struct plan_task){.operation = call->operation,
                                       .line = line,
                                       .position = line_position(line, member->instance),
@@ -417,10 +408,10 @@ static void begin_call(struct member *member)
                                       .is_whole = call->is_whole,
                                       .is_ordered = call->is_ordered,
                                       .closes = call->is_whole,
-                                      .may_be_lean = member->may_be_lean && !member->falls_back,
+                                      .may_be_lean = !member->falls_back,
                                       .root = plan_has_root(call->operation) ? call->root : 0};
-    member->task.may_shortcut = member->known.shortcut == RUN_IN_ALL && !member->falls_back;
-    member->task.has_cores = member->known.stripes == RUN_IN_ALL && !member->falls_back;
+    member->task.may_shortcut = !member->falls_back;
+    member->task.has_cores = member->cores == RUN_IN_ALL && !member->falls_back;
     if (plan_is_uneven(call->operation))
         count_parts(member);
     const int number = world->era > 1 ? 0 : member->number;
@@ -436,9 +427,7 @@ static void begin_call(struct member *member)
         .word = history_word(&member->history, SIGNATURE),
         .item_bytes = sizeof(struct item),
         .status = is_struck(member, FAULT_STALE) ? RUN_STALE : 0};
-    run_prepare(&member->run, member->falls_back, member->known);
-    if (world->old_member == 1 + member->instance)
-        member->run.word &= ~1;
+    run_prepare(&member->run, member->falls_back, member->cores);
     provide(member);
     member->is_in_call = true;
 }
@@ -463,12 +452,10 @@ static void move(struct member *member)
     if (!run_advance(&member->run) || member->is_dead)
         return;
     const int status = member->run.status;
-    member->may_be_lean |= run_allows_lean(&member->run);
     member->falls_back = status == RUN_FALL_BACK;
-    demand(world, !member->may_be_lean || !world->old_member, "an old member goes unnoticed");
-    run_learn(&member->run, &member->known);
+    run_learn(&member->run, &member->cores);
     check_knowledge(member);
-    if (run_turns_lean(&member->run) || member->falls_back) {
+    if (member->falls_back) {
         end_call(member);
         world->moves++;
         return;
@@ -544,8 +531,6 @@ static void call_again(struct world *world)
     if (first > last || last == CALLS_MAX)
         return;
     world->era = 2;
-    if (world->old_member == 1 + world->victim)
-        world->old_member = 0;
     if (world->without_core == 1 + world->victim)
         world->without_core = 0;
     world->are_apart = first < last;
@@ -556,8 +541,7 @@ static void call_again(struct world *world)
     for (int i = 0; i < world->seats; i++) {
         demand(world, world->members[i].is_done || !world->tids[i], "a member waits for ever");
         world->members[i].is_done = !world->tids[i];
-        world->members[i].may_be_lean = false;
-        world->members[i].known = (struct run_knowledge){RUN_UNKNOWN, RUN_UNKNOWN};
+        world->members[i].cores = RUN_UNKNOWN;
     }
     if (!world->outcome->violation)
         move_until_still(world);
@@ -573,13 +557,12 @@ static void play(struct world *world)
         struct member *member = &world->members[i];
         member->world = world;
         member->instance = i;
-        member->may_be_lean = world->are_lean;
-        member->known.shortcut = world->are_lean ? RUN_IN_ALL : RUN_UNKNOWN;
-        member->known.stripes = member->known.shortcut;
-        if (world->are_lean && world->without_core)
-            member->known.stripes = RUN_LACKING;
+        member->falls_back = world->starts_in_fallback;
+        member->cores = world->know_cores ? RUN_IN_ALL : RUN_UNKNOWN;
+        if (world->know_cores && world->without_core)
+            member->cores = RUN_LACKING;
         if (world->fault == FAULT_OPERATOR && i == world->victim)
-            member->known.stripes = RUN_UNKNOWN; /* as if it alone had failed in the greeting */
+            member->cores = RUN_UNKNOWN; /* as if it alone had failed in the greeting */
         member->counts[0] = must(mem_calloc(2 * (size_t)world->seats, sizeof(int)));
         member->counts[1] = member->counts[0] + world->seats;
         member->is_done = !world->tids[i];
@@ -688,14 +671,13 @@ static void draw_fault(struct world *world, struct rng *rng, bool has_gaps)
     world->lacks_memory = rng_below(rng, 3) == 0;
 }
 
-/* Copies a world that has not been played. The members of the copy know that all have all plans. */
+/* Copies a world that has not been played. The members of the copy know whether all have a core. */
 static struct world copy_with_experience(const struct world *world)
 {
     struct world copy = *world;
     copy.tids = must(mem_calloc((size_t)world->seats, sizeof(int)));
     memcpy(copy.tids, world->tids, (size_t)world->seats * sizeof(int));
-    copy.old_member = 0;
-    copy.are_lean = true;
+    copy.know_cores = true;
     return copy;
 }
 
@@ -713,16 +695,15 @@ void sim_plans_run(uint64_t seed, struct sim_plans_outcome *outcome)
         call->root = any_member(&world, &rng);
         draw_size(call, &rng);
     }
-    world.old_member = rng_below(&rng, 4) == 0 ? 1 + any_member(&world, &rng) : 0;
     draw_fault(&world, &rng, has_gaps);
     struct world experienced = copy_with_experience(&world);
-    world.without_shortcut = rng_below(&rng, 6) == 0 ? 1 + any_member(&world, &rng) : 0;
     world.without_core = rng_below(&rng, 6) == 0 ? 1 + any_member(&world, &rng) : 0;
     play(&world);
     if (world.fault == FAULT_NONE) { /* other interleavings and plans must give the same bits */
         memcpy(experienced.bits, world.bits, sizeof(world.bits));
-        world.old_member = world.old_member ? 0 : 1;
+        world.starts_in_fallback = true;
         play(&world);
+        world.starts_in_fallback = false;
         scatter_members(&world);
         play(&world);
     }
@@ -735,8 +716,7 @@ void sim_plans_measure(const struct sim_plans_call *call, struct sim_plans_outco
 {
     struct world world = {.seats = call->members,
                           .call_count = 1,
-                          .are_lean = !call->has_old_member,
-                          .old_member = call->has_old_member,
+                          .know_cores = true,
                           .without_core = !call->has_cores,
                           .outcome = outcome};
     *outcome = (struct sim_plans_outcome){0};

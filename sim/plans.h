@@ -25,9 +25,8 @@ enum { SIM_PLANS_MEMBERS_MAX = 1024 };
 struct sim_plans_call {
     enum plan_operation operation;
     bool is_ordered;
-    bool has_old_member; /* it lacks the lean plans */
-    bool has_cores;      /* each member has its own */
-    size_t bytes;        /* of a part: a power of 2 */
+    bool has_cores; /* each member has its own */
+    size_t bytes;   /* of a part: a power of 2 */
     int members;
     int hosts[SIM_PLANS_MEMBERS_MAX]; /* by instance, from 0 to below |members| */
 };

@@ -412,8 +412,8 @@ static int task_release(struct command *command)
 
 static int task_join(struct command *command)
 {
-    struct message message = {.type = TM_JOIN_VIEWING,
-                              .tm_join_viewing = {.name = command->words[1]}};
+    struct message message = {.type = TM_JOINGROUP,
+                              .tm_joingroup = {.name = command->words[1]}};
     return request(command, message);
 }
 

@@ -429,7 +429,6 @@ int sim_task_create(struct sim_proc *proc)
     const struct client_config config = {.signature = SIM_SIGNATURE,
                                          .last_wait = numbers_left ? INT32_MAX - numbers_left : 0,
                                          .copy_in_place = true,
-                                         .wants_reasons = piece_bytes != 0,
                                          .piece_bytes = piece_bytes};
     task->proc = proc;
     list_init(&task->wanted);

@@ -120,6 +120,8 @@ static void forget_task(void)
     task.tid = 0;
 }
 
+PVMI_REQUIRE_PROTOCOL;
+
 PyMODINIT_FUNC PyInit__core(void);
 
 PyMODINIT_FUNC PyInit__core(void)

@@ -13,6 +13,7 @@ import sys
 
 import pytest
 
+import pvmtest
 from planting import accepts, planted
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -247,6 +248,21 @@ def test_the_loader_chooses_nothing_in_libpvm3(build):
     hypervisor, also of tasks that never make use of it."""
     relocations = run("readelf", "-r", "-W", build.lib / "libpvm3.so.3")
     assert "Relocation section" in relocations and "_IRELATIV" not in relocations
+
+
+def test_the_loader_refuses_a_group_library_with_another_protocol(build, cc):
+    """Its private calls may differ, so the program must not start."""
+    required = f"pvmi_protocol_{pvmtest.protocol_version()}"
+    program = cc.folder / "half_static"
+    cc('#include <pvm3.h>\n'
+       'int main(int argc, char **argv) { return argc > 1 && pvm_gsize("g"); }\n',
+       "-I", build.include, build.lib / "libgpvm3.a", build.lib / "libpvm3.so.3",
+       f"-Wl,-rpath,{build.lib}", "-o", program)
+    run(program)
+    program.write_bytes(program.read_bytes().replace(required.encode(), b"pvmi_protocol_00"))
+    done = subprocess.run([program], capture_output=True, text=True, check=False)
+    assert done.returncode != 0 and "pvmi_protocol_00" in done.stderr
+    assert required in run("nm", "-D", "-u", build.lib / "libgpvm3.so.3")
 
 
 def test_libgpvm3_asks_for_no_libpvm3(build):

@@ -33,7 +33,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct client *client = client_create(&(struct client_config){.copy_in_place = true});
     CHECK(client);
     client->identity.tid = SELF;
-    client->identity.protocol = PROTOCOL_VERSION;
     client_direct_opened(client, FAR);
     for (struct rd rd = rd_init(data, size); rd_left(&rd) > 0;) {
         feed(client, &rd);

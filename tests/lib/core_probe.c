@@ -78,7 +78,7 @@ uint64_t mboxes_hash(const struct mboxes *mboxes)
 static uint64_t hash_view(uint64_t hash, const struct view *view)
 {
     hash = hash_number(hash_number(hash, view->number), view->since);
-    hash = hash_number(hash_number(hash, view->state), view->is_shared);
+    hash = hash_number(hash, view->state);
     for (size_t i = 0; i < view->count; i++)
         hash = hash_number(hash, view->tids[i]);
     for (size_t i = 0; i < view->host_count; i++)
@@ -94,7 +94,7 @@ static uint64_t hash_group(uint64_t hash, const struct group *group)
     for (size_t i = 0; i < group->seat_count; i++) {
         const struct group_seat *seat = &group->seats[i];
         hash = hash_number(hash, seat->tid);
-        hash = hash_number(hash_number(hash, seat->is_viewing), seat->was_lost);
+        hash = hash_number(hash, seat->was_lost);
         hash = hash_number(hash, (uint64_t)seat->number << 32 | (uint32_t)seat->status);
     }
     return hash_view(hash_number(hash, group->seat_count), &group->view);

@@ -1,7 +1,7 @@
 # Models of the protocols, explored in every order (explore.h), and mutations that must break them.
 model_lib = static_library('model', files('explore.c', 'machine.c', 'prove.c'),
                            include_directories: tap_inc, dependencies: base_dep)
-foreach name : ['barrier', 'deal', 'promise', 'ring', 'waiter']
+foreach name : ['barrier', 'deal', 'ring', 'waiter']
   model = executable('model_' + name, files(name + '.c'), link_with: model_lib,
                      dependencies: base_dep)
   test('model_' + name, model, suite: 'model', protocol: 'tap', timeout: 900)

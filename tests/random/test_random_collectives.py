@@ -14,8 +14,6 @@ import sides
 import thresholds
 from planting import CRASH, accepts, planted
 
-# member.c with the static libraries of a release. Every second member runs it.
-BESIDE = pvmtest.setting("BESIDE", "").split()
 LIMIT_S = pvmtest.size(1, 5) * pvmtest.STEP_LIMIT_S
 # member.c has the same two lists.
 KINDS = "reduce gather scatter allreduce barrier send_token await_token pause".split()
@@ -25,10 +23,10 @@ ITEM_BYTES = HEAD_BYTES = 8
 TAGS = 1, 2
 LATE_SHARE = 0.2  # of calls, which begin only after another member's call has returned
 REPEATED_SHARE = 0.05  # of calls, which are first refused in that member alone
-FAN = thresholds.value("TREE_FAN")
+MANY = 18  # members or hosts: too many for the plans of a few
 ROUNDS = thresholds.value("GENERATION") + 4  # the tasks run the last barriers themselves
 PAUSE_MS = max(thresholds.values("ms", "barrier")) + 100
-CLASSIC_MEMBERS_MAX = pvmtest.size(FAN + 2, FAN + 2, math.inf)
+CLASSIC_MEMBERS_MAX = pvmtest.size(MANY, MANY, math.inf)
 ALL_PARTS_BYTES_MAX = pvmtest.size(600_000, 1_200_000, 20_000_000)
 
 Step = collections.namedtuple("Step", "member kind call other tag flaw", defaults=(0, 0, "valid"))
@@ -36,10 +34,9 @@ Call = collections.namedtuple("Call", "number kind root tag")
 
 
 class Program:
-    """The steps of all members, in an order in which they can happen. It has one of three dialects:
+    """The steps of all members, in an order in which they can happen. It has one of two dialects:
 
     classic    It is right on the original too.
-    released   So is this one, and all members are refused in the same calls, as one release needs.
     ours       It uses what pvm_group(7) adds: rounds without a barrier, calls with one tag and
                several roots, more orders, and pvm_allreduce()."""
 
@@ -48,8 +45,6 @@ class Program:
         self.hosts, self.members = hosts, members
         self.is_frozen, self.is_classic = is_frozen, dialect != "ours"
         self.has_tree = has_tree or is_frozen
-        self.has_older = dialect == "released"
-        self.may_refuse_alone = not self.has_older
         self.rng = random.Random(self.name)
         self.numbers = itertools.count()
         self.steps = []
@@ -71,9 +66,7 @@ class Program:
         for other in [root, *others]:
             by_host[other % self.hosts].append(other)
         lines = by_host[member % self.hosts], [line[0] for line in by_host.values()]
-        fan = FAN if self.has_older else self.members
-        return [child for line in lines if member in line
-                for child in line[1 + fan * line.index(member):][:fan]]
+        return [child for line in lines if line[0] == member for child in line[1:]]
 
     def sum_below(self, call, root, member):
         total = first_item(call, member)
@@ -110,9 +103,7 @@ class Program:
         return calls
 
     def add_refusal(self, call, member):
-        flaws = ["no_items", "no_type", "no_memory"]
-        if self.may_refuse_alone:
-            flaws.append("no_root")
+        flaws = ["no_items", "no_type", "no_memory", "no_root"]
         if member == call.root and call.kind != "reduce":
             flaws.append("no_room_for_all")
         self.steps.append(Step(member, call.kind, next(self.numbers), call.root, call.tag,
@@ -122,7 +113,7 @@ class Program:
         """Each member makes the calls in its own order. A call may come next as soon as the members
         that it waits for have made it, so every order without a deadlock can be drawn."""
         rng = self.rng
-        share = rng.choice([0, 0, 1, 0.5 if self.may_refuse_alone else 1])  # the rest skip it
+        share = rng.choice([0, 0, 1, 0.5])  # the rest skip it
         for member in range(self.members):
             if rng.random() < share:
                 self.add_refusal(calls[0], member)
@@ -135,7 +126,7 @@ class Program:
             if not following and last not in (None, member) and rng.random() < LATE_SHARE:
                 self.steps += [Step(last, "send_token", 0, member),
                                Step(member, "await_token", 0, last)]
-            if self.may_refuse_alone and rng.random() < REPEATED_SHARE:
+            if rng.random() < REPEATED_SHARE:
                 self.add_refusal(call, member)
             self.steps.append(Step(member, call.kind, call.number, call.root, call.tag))
             del waiting[call, member]
@@ -177,7 +168,7 @@ def first_item(call, member):
 
 
 def is_as_expected(answer, expected, has_fixed_order):
-    """The original and earlier releases add in other orders, so their last bits may differ."""
+    """The original adds in another order, so its last bits may differ."""
     (status, outcome), (wanted_status, item) = answer, expected
     if int(status) != wanted_status or outcome in ("-", "wrong"):
         return int(status) == wanted_status and outcome == "-" and item is None
@@ -197,17 +188,16 @@ def counts_for(members):
 
 
 def layouts():
-    """{hosts: the sizes of groups}. Older trees get a further level at FAN + 2 members or hosts."""
+    """{hosts: the sizes of groups}."""
     if not pvmtest.FULL:
         return {1: [4], 4: [8]}
     large = [limit + more for limit in thresholds.values("members") for more in range(3)]
-    return {1: [2, 4, *large], 2: [5, 2 * FAN + 4], 3: [3], 4: [4, 9], FAN + 1: [FAN + 1],
-            FAN + 2: [FAN + 2]}
+    return {1: [2, 4, *large], 2: [5, 2 * MANY], 3: [3], 4: [4, 9], MANY: [MANY]}
 
 
 def play(vm, program, counts):
     """Fails unless each call has its expected answer at each count."""
-    outcome = vm.call(["member", "member", *BESIDE], LIMIT_S, program.as_numbers(counts))
+    outcome = vm.call(["member", "member"], LIMIT_S, program.as_numbers(counts))
     lines = [line.split() for line in outcome.stdout.splitlines() if not line.startswith("member")]
     answers = {tuple(map(int, words[:3])): words[3:] for words in lines}
     calls = [(step, program.expected(step)) for step in program.steps
@@ -215,7 +205,7 @@ def play(vm, program, counts):
     for count, (step, expected) in itertools.product(counts, calls):
         answer = answers.get((count, step.member, step.call))
         assert answer, f"{program.name}: no answer for {count} items; status {outcome.status}"
-        assert is_as_expected(answer, expected, vm.side.name == "ours" and not BESIDE), (
+        assert is_as_expected(answer, expected, vm.side.name == "ours"), (
             f"{program.name}, {count} items: {step}")
     assert outcome.status == 0 and len(answers) == len(lines), program.name
 
@@ -238,11 +228,10 @@ def play_all(side, hosts, members, dialects, has_tree=False):
     for hosts, sizes in layouts().items() for members in sizes])
 def test_ours(ours, hosts, members):
     has_classic = pvmtest.FULL and members <= CLASSIC_MEMBERS_MAX
-    play_all(ours, hosts, members, ["released"] if BESIDE else ["classic"] * has_classic + ["ours"])
+    play_all(ours, hosts, members, ["classic"] * has_classic + ["ours"])
 
 
 @pytest.mark.full
-@pytest.mark.skipif(bool(BESIDE), reason="all members need the setting")
 @pytest.mark.parametrize("hosts, members", [(3, 8)])
 def test_open_groups_have_the_waits_and_bits_of_frozen_ones_on_request(ours, hosts, members):
     play_all(ours, hosts, members, ["classic", "ours"], has_tree=True)

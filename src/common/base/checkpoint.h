@@ -2,8 +2,8 @@
 /*
  * The exchange between `pvm --checkpoint`, the saver, and the members of its team. The saver
  * exports PVMCHECKPOINT: its tid, a context, 1 for --checkpoint-force or else 0, a number that
- * tells the job's processes from all others, the word "ends" (from PVM 4.2.0), with --restart
- * the word "restart", and with --copy-folder the word "holds" (from PVM 4.4.0). All these messages
+ * tells the job's processes from all others, the word "ends", with --restart
+ * the word "restart", and with --copy-folder the word "holds". All these messages
  * have that context and the default encoding.
  *
  *   FETCH   int seat, int size, int number, string team: while the team forms, a member asks for
@@ -15,12 +15,12 @@
  *           not send its copy
  *   PIECE   the words below, then the bytes. From a member its mark is the round.
  *   FILES   int round, the member's time (two words), int length, then these bytes: the time of the
- *           commit (8), and records of wire/written_file.h. Times are nanoseconds since 1970. From
- *           PVM 4.3.0 it precedes a member's first piece, if the member knows its files.
+ *           commit (8), and records of wire/written_file.h. Times are nanoseconds since 1970. It
+ *           precedes a member's first piece, if the member knows its files.
  *   UNSAFE  string text: a restart would not fill the regions rightly (team/restart_check.h)
  *   WARNED  int stops: the member has got a scheduler's signal, and wants a checkpoint
  *   HANDLES int handling: what the program does with SIGUSR1 and SIGUSR2. A member says so before
- *           its first FETCH, and after a commit if it has risen. PVM 4.0.0 does not.
+ *           its first FETCH, and after a commit if it has risen.
  *   SIGNAL  int number: the member sends it to itself. On a compute node pvm_sendsig() would reach
  *           a wrapping script instead.
  *   DONE    int is_last: SIGTERM may now end the member; and from now on, if |is_last|
@@ -37,11 +37,11 @@
  * Members commit while an ASK travels, so one of them may be past the version already. The saver
  * then begins a round for a later version.
  *
- * Two things make a member wait for the saver. From PVM 4.3.0, under --restart, a scheduler's
+ * Two things make a member wait for the saver. Under --restart, a scheduler's
  * SIGTERM *stops* the members inside a commit until DONE, so that no step is repeated and no file
  * is ahead. In such a round, a member that has left the commit counts as past its version.
  * And under --copy-folder each round *holds* the members, from before their first piece until their
- * hosts have set the changed files aside. A member of PVM 4.3.0 ignores that.
+ * hosts have set the changed files aside.
  */
 #ifndef BASE_CHECKPOINT_H
 #define BASE_CHECKPOINT_H

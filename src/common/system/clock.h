@@ -22,21 +22,6 @@ static inline int64_t clock_read_ns(clockid_t clock)
     return timespec_ns(now);
 }
 
-/* The processor's counter, by which release 4.1.0 orders messages. A suspend may reset it, so it
- * serves only for a daemon or library of that release (PROTOCOL_TASK_MONOTONIC). It is never 0. */
-static inline uint64_t clock_read_counter(void)
-{
-#if defined(__x86_64__) || defined(__i386__)
-    return __builtin_ia32_rdtsc() | 1;
-#elif defined(__aarch64__)
-    uint64_t count;
-    __asm__ volatile("mrs %0, cntvct_el0" : "=r"(count));
-    return count | 1;
-#else
-    return (uint64_t)clock_read_ns(CLOCK_MONOTONIC) | 1;
-#endif
-}
-
 static inline int64_t clock_monotonic_ms(void)
 {
     return clock_read_ns(CLOCK_MONOTONIC) / NS_PER_MS;

@@ -4,9 +4,8 @@
 #define WIRE_EXITS_H
 
 enum {
-    PROTOCOL_TASK_EXITS = 6, /* the first with these */
-    WIRE_GIFT_EXITS = 0,     /* a gift to this root marks the leave that precedes TM_EXIT */
-    WIRE_SEAT_EXITED = 0x80  /* added to WIRE_SEAT_LEFT if there was no pvm_lvgroup() */
+    WIRE_GIFT_EXITS = 0,    /* a gift to this root marks the leave that precedes TM_EXIT */
+    WIRE_SEAT_EXITED = 0x80 /* added to WIRE_SEAT_LEFT if there was no pvm_lvgroup() */
 };
 
 #endif

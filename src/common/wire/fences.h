@@ -5,13 +5,11 @@
  * | closing fence     | 0        | a label         | see below    | none                        |
  * | debt              | 0        | a label         | 0            | sender, wait id, two times  |
  * | opening fence     | the next | ENCODING_NAMES  | see below    | names, or none              |
- * | the same of 4.2.0 | the next | ENCODING_XDR    | see below    | pairs of tid and wait id    |
  * | handed names      | the next | ENCODING_HANDED | a root's tid | names                       |
  * | note              | the next | ENCODING_NOTE   | 0            | a cause                     |
  *
- * A note has TAG_CONTROL_NOOP, so that all older libraries drop it; the others have
- * TAG_CONTROL_FENCE. The wait id of a fence is twice the sequence before it, plus FENCE_MAY_LOSE if
- * a direct route was used. */
+ * A note has TAG_CONTROL_NOOP; the others have TAG_CONTROL_FENCE. The wait id of a fence is twice
+ * the sequence before it, plus FENCE_MAY_LOSE if a direct route was used. */
 #ifndef WIRE_FENCES_H
 #define WIRE_FENCES_H
 
@@ -19,12 +17,5 @@
 
 enum { ENCODING_NAMES = 0x50000000, ENCODING_HANDED, ENCODING_NOTE };
 enum { FENCE_MAY_LOSE = 1 };
-
-/* In TM_FENCES. For each task it only rises. */
-enum fence_state {
-    FENCES_NONE, /* no fence has reached the host */
-    FENCES_SEEN,
-    FENCES_BLIND /* it has a library that tells no causes */
-};
 
 #endif

@@ -7,8 +7,7 @@
  * | rest  | the next       | the message's head, then its last bytes    |
  *
  * Both are control messages. The receiving route makes the front from the records that it has. The
- * sender sends it only where it would resend a whole message. Libraries before 4.3.0 know
- * neither. */
+ * sender sends it only where it would resend a whole message. */
 #ifndef WIRE_HALVES_H
 #define WIRE_HALVES_H
 

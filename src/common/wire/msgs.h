@@ -19,20 +19,14 @@
  * The build reads this line. */
 #define PROTOCOL_VERSION 15
 
-/* Set in a request's wait number by a library that understands TM_REASON and TM_PIECE. Older
- * daemons just echo it. */
-#define WIRE_WAIT_WANTS_REASONS UINT32_C(0x80000000)
-/* Set in the question of TM_ASK by a daemon that understands TM_UNREAD. */
-#define WIRE_QUESTION_TAKES_UNREAD UINT32_C(0x80000000)
-/* |could_meet| of TM_BARRIER. Libraries of 4.0.0 send 2, which means the same to this daemon.
- * Never send that: daemons of 4.0.0 answer it with a barrier of another layout. */
+/* |could_meet| of TM_BARRIER. */
 enum { WIRE_MEETS_IN_MEMORY = 1 };
 
 /* A |kind| of TM_BARRIER: has a host passed the barrier whose rounds the members had begun? */
 enum { WIRE_BARRIER_VERDICT = 5 };
 
 /* |kind| of TM_VIEW. */
-enum wire_view_call { WIRE_VIEW_CHECK, WIRE_VIEW_AGREE, WIRE_VIEW_TRY };
+enum wire_view_call { WIRE_VIEW_CHECK, WIRE_VIEW_AGREE };
 
 enum wire_seat_state {
     WIRE_SEAT_FREE, /* and its last member does not concern the asker */
@@ -45,18 +39,6 @@ enum wire_seat_state {
 #define WIRE_REASON_WAITING "waiting: "
 
 enum {
-    PROTOCOL_TASK_FORGETS = 3,   /* the first with TM_FORGET */
-    PROTOCOL_TASK_AGENTS = 4,    /* the first with TM_AGENT */
-    PROTOCOL_TASK_VIEWS = 5,     /* the first with TM_JOIN_VIEWING and TM_VIEW */
-    PROTOCOL_TASK_PROGRAMS = 6,  /* the first with TM_NOTE and TM_PROGRAM */
-    PROTOCOL_TASK_ROUNDS = 6,    /* the first with TM_ROUNDS */
-    PROTOCOL_TASK_TIMES = 7,     /* the first with FRAME_TIMED */
-    PROTOCOL_TASK_TALLIES = 7,   /* the first with TM_TALLIES */
-    PROTOCOL_TASK_MONOTONIC = 8, /* the first whose times are of CLOCK_MONOTONIC */
-    PROTOCOL_TASK_FENCES = 8,    /* the first with TAG_CONTROL_FENCE */
-    PROTOCOL_TASK_CAUSES = 9,    /* the first with TM_FENCES and TM_CAUSE */
-    PROTOCOL_TASK_SPLITS = 9,    /* the first with TM_SPLIT */
-    PROTOCOL_TASK_CODES = 9,     /* the first with the codes of wire/reason.h */
     WIRE_KEY_BYTES = 32,
     WIRE_TEXT_BYTES_MAX = 1024 * 1024,
     WIRE_MESSAGE_BYTES_MAX = 16 * 1024 * 1024,

@@ -11,6 +11,4 @@
  *   an error  the barrier may be decided without it */
 enum { WIRE_VIEW_NEEDS = 3 };
 
-enum { PROTOCOL_TASK_NEEDS = 6 }; /* the first with it */
-
 #endif

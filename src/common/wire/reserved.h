@@ -8,8 +8,8 @@
 
 /* Any other encoding in a message head is the data signature of raw data. */
 enum { ENCODING_XDR = 0x10000000, ENCODING_IN_PLACE = 0x20000000, ENCODING_TRACE = 0x40000000 };
-/* XDR in which longs take 8 bytes from some offset in the body on; the lower bits are that offset.
- * Older libraries take it for the signature of another architecture, and so unpack no number. */
+/* XDR in which longs take 8 bytes from some offset in the body on; the lower bits are that
+ * offset. */
 #define ENCODING_WIDE 0x80000000u
 
 enum { TID_CONTEXT_CONTROL = 0x7ffff }; /* TC: messages between libraries, output of tasks */

@@ -6,11 +6,10 @@
 
 _Static_assert(HOST_NUMBER_MAX <= 1 << ROUNDS_MAX, "enough rounds for all hosts");
 
-void rounds_arrive(struct rounds *rounds, uint32_t stamp, bool is_ready)
+void rounds_arrive(struct rounds *rounds, bool is_ready)
 {
     rounds->has_unready[(rounds->passed + 1) & 1] |= !is_ready;
     rounds->has_arrived = true;
-    rounds->stamp = stamp;
     rounds->sent = 0;
 }
 
@@ -20,7 +19,6 @@ void rounds_hear(struct rounds *rounds, const struct rounds_token *token)
     if (token->round >= ROUNDS_MAX || ahead < 1 || ahead > 2)
         return;
     rounds->heard[token->barrier & 1] |= (uint16_t)(1u << token->round);
-    rounds->stamps[token->barrier & 1][token->round] = token->stamp;
     rounds->has_unready[token->barrier & 1] |= !token->is_ready;
 }
 
@@ -57,17 +55,11 @@ enum rounds_move rounds_step(struct rounds *rounds, struct rounds_token *token, 
     const uint32_t distance = 1u << rounds->sent;
     if (!rounds->has_arrived)
         return ROUNDS_WAIT;
-    if (rounds->sent > 0) {
-        const unsigned round = rounds->sent - 1u;
-        if (!(rounds->heard[barrier & 1] & 1u << round))
-            return ROUNDS_WAIT;
-        if (rounds->stamps[barrier & 1][round] != rounds->stamp)
-            return ROUNDS_DIFFER;
-    }
+    if (rounds->sent > 0 && !(rounds->heard[barrier & 1] & 1u << (rounds->sent - 1)))
+        return ROUNDS_WAIT;
     if (distance < rounds->count) {
         *to = rounds_receiver(rounds, rounds->sent);
-        *token = (struct rounds_token){barrier, rounds->sent++, rounds->stamp,
-                                       !rounds->has_unready[barrier & 1]};
+        *token = (struct rounds_token){barrier, rounds->sent++, !rounds->has_unready[barrier & 1]};
         return ROUNDS_SEND;
     }
     rounds->heard[barrier & 1] = 0;

@@ -9,9 +9,8 @@
  * A host that has passed barrier n knows that all have arrived at it. So no host is more than one
  * barrier ahead, and tokens are for the next barrier or the one after.
  *
- * Each host arrives with a *stamp*, which says what it waits for. It goes on only after a token
- * with the same, so no host passes unless all stamps are equal. It also says whether it is *ready*,
- * and each host that passes learns whether all were.
+ * Each host says at its arrival whether it is *ready*, and each host that passes learns whether all
+ * were.
  *
  * Daemons follow these rules (core/groups/view_barrier.h), and so do tasks (client/tokens.h). */
 #ifndef WIRE_ROUNDS_H
@@ -25,7 +24,6 @@ enum { ROUNDS_MAX = 12 }; /* for 4,096 hosts */
 struct rounds_token {
     uint64_t barrier; /* counted from 1 */
     uint8_t round;
-    uint32_t stamp;
     bool is_ready; /* true if its sender is, and all hosts that the sender has heard of */
 };
 
@@ -35,18 +33,16 @@ struct rounds {
     uint32_t place;   /* of this host, from 0 */
     uint64_t passed;  /* barriers */
     bool has_arrived; /* at the next one */
-    uint32_t stamp;
-    uint8_t sent; /* rounds */
-    /* The tokens of odd and even barriers: a bit and a stamp for each round. */
+    uint8_t sent;     /* rounds */
+    /* The tokens of odd and even barriers: a bit for each round. */
     uint16_t heard[2];
-    uint32_t stamps[2][ROUNDS_MAX];
     bool has_unready[2];
     bool were_all_ready; /* at the last barrier */
 };
 
-enum rounds_move { ROUNDS_WAIT, ROUNDS_SEND, ROUNDS_PASS, ROUNDS_DIFFER };
+enum rounds_move { ROUNDS_WAIT, ROUNDS_SEND, ROUNDS_PASS };
 
-void rounds_arrive(struct rounds *rounds, uint32_t stamp, bool is_ready);
+void rounds_arrive(struct rounds *rounds, bool is_ready);
 /* Ignores a token that no host can have sent. */
 void rounds_hear(struct rounds *rounds, const struct rounds_token *token);
 /* Makes the next move. After ROUNDS_SEND, send |token| to the place |to| and call again. */

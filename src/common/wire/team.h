@@ -16,12 +16,7 @@
 #include "wire/reason.h"
 #include "wire/tid.h"
 
-enum {
-    PROTOCOL_TASK_TEAMS = 6, /* the first with TM_TEAM */
-    TEAM_SIZE_MAX = 4096,
-    TEAM_COPIES_MAX = 8,
-    TEAM_REASON_BYTES = 1024
-};
+enum { TEAM_SIZE_MAX = 4096, TEAM_COPIES_MAX = 8, TEAM_REASON_BYTES = 1024 };
 
 /* Takes the cause of the last break, and PVM_RECOVERIES. */
 #define TEAM_FRUITLESS_FORMAT                                                                      \
@@ -39,7 +34,7 @@ enum team_call_kind {
     TEAM_REVOKE, /* text */
     TEAM_FAIL,   /* status, text */
     TEAM_LEAVE,  /* status is 0 if the member has not communicated since its version */
-    TEAM_FLUSH,  /* not for the log: child_flush() of core/tasks/child.h; older daemons refuse it */
+    TEAM_FLUSH,  /* not for the log: child_flush() of core/tasks/child.h */
     TEAM_CALL_KINDS
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A trace window lets a monitor record some calls of a running task (docs/decisions/0060).
  *
- * The request is a TC_NOOP message, which older libraries ignore. Its body is the ints
+ * The request is a TC_NOOP message. Its body is the ints
  * WINDOW_MAGIC, a tag and a budget in bytes, and then a trace mask. The task sends ordinary trace
  * records to the sender, with that tag in context 0. Each record has a further array WID with the
  * sequence numbers of the messages that the call sends or has received.

@@ -41,13 +41,11 @@ void config_request(struct node *node, struct conn *conn, const struct message *
 }
 
 /* Tasks connect to the first address. Nobody has named that of the founder, so it takes the one in
- * the network of the next host. The port range follows as two entries without an ip, which older
- * libraries skip. */
+ * the network of the next host. */
 static struct wire_address_list addresses_for_tasks(struct node *node, const struct host *own)
 {
-    const struct ports ports = node->config.ports;
     const struct wire_address_list list = own->info.addresses;
-    struct wire_address *items = arena_calloc(&node->scratch, list.count + 2, sizeof(*items));
+    struct wire_address *items = arena_calloc(&node->scratch, list.count, sizeof(*items));
     if (!items)
         return (struct wire_address_list){0};
     for (size_t i = 0; i < list.count; i++)
@@ -60,11 +58,7 @@ static struct wire_address_list addresses_for_tasks(struct node *node, const str
             break;
         }
     }
-    if (ports.first == ports.last)
-        return (struct wire_address_list){list.count, items};
-    items[list.count].port = ports.first;
-    items[list.count + 1].port = ports.last;
-    return (struct wire_address_list){.count = list.count + 2, .items = items};
+    return (struct wire_address_list){list.count, items};
 }
 
 void reach_request(struct node *node, struct conn *conn, const struct message *message)
@@ -74,6 +68,10 @@ void reach_request(struct node *node, struct conn *conn, const struct message *m
                              .tm_reached = {.wait = message->tm_reach.wait,
                                             .status = own ? 0 : STATUS_SYS_ERR,
                                             .seal = node->config.seal}};
+    if (node->config.ports.first != node->config.ports.last) {
+        answer.tm_reached.first_port = node->config.ports.first;
+        answer.tm_reached.last_port = node->config.ports.last;
+    }
     if (own)
         answer.tm_reached.addresses = addresses_for_tasks(node, own);
     node_answer(node, conn, &answer);

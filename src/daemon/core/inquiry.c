@@ -364,7 +364,7 @@ static void report_request(const struct node *node, const struct conn *conn,
     if (request == TM_BARRIER || request == TM_VIEW)
         report_text(report, "call", group_call_name(kind));
     else
-        report_call(report, request == TM_JOIN_VIEWING ? TM_JOINGROUP : request);
+        report_call(report, request);
     if (host)
         report_text(report, "owes", host->info.name);
     if (waiter)
@@ -425,15 +425,12 @@ static void report_want(const struct node *node, const struct conn *conn,
         report_us(report, "left", want->left_ns / 1000);
 }
 
-/* The inquiry that sent |question| to the task of |conn|, or NULL. It takes two lookups, because
- * the wait number itself may contain the flag bit. */
+/* The inquiry that sent |question| to the task of |conn|, or NULL. */
 static struct wait *find_inquiry(struct node *node, const struct conn *conn, uint32_t question,
                                  struct wait_part **part)
 {
     const uint64_t self = node->config.epoch;
     struct wait *wait = wait_find(node, question, WAIT_INQUIRY, self, part);
-    if (!wait)
-        wait = wait_find(node, question & ~WIRE_QUESTION_TAKES_UNREAD, WAIT_INQUIRY, self, part);
     return wait && (*part)->first == conn->task->tid ? wait : NULL;
 }
 
@@ -532,8 +529,7 @@ static void wait_look(struct node *node, struct wait *wait, struct wait_part *pa
     } else if (timer_set(node, &wait->timer, node->now_ns + ASK_NS) < 0) {
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
     } else {
-        struct message ask = {.type = TM_ASK,
-                              .tm_ask = {.question = wait->number | WIRE_QUESTION_TAKES_UNREAD}};
+        struct message ask = {.type = TM_ASK, .tm_ask = {.question = wait->number}};
         node_answer(node, task->conn, &ask);
     }
 }

@@ -75,7 +75,7 @@ static const task_handler_f task_handlers[MESSAGE_NUMBERS] = {
     [TM_LVGROUP] = lvgroup_request,   [TM_GROUP] = group_request,
     [TM_ROLL] = roll_request,         [TM_ROLL_SETTLED] = roll_settled_request,
     [TM_GIVER_LEAVES] = giver_leaves_request,
-    [TM_JOIN_VIEWING] = join_viewing_request, [TM_VIEW] = view_request,
+    [TM_VIEW] = view_request,
     [TM_SPLIT] = split_request,
     [TM_BARRIER] = barrier_request,         [TM_CONTEXT] = context_request,
     [TM_ALL_HERE] = all_here_request, [TM_REGISTER] = register_request,
@@ -424,7 +424,7 @@ void node_step(struct node *node, const struct event *event, struct effects *eff
     if (node->state == NODE_STOPPED || node->state == NODE_LOST)
         return;
     advance_time(node, event->now_ns);
-    node->time = event->time;
+    node->monotonic_ns = event->monotonic_ns;
     node->wall_clock_us = event->wall_clock_us;
     node->effects = effects;
     if (event->kind <= EVENT_PEER_NOTE && event->kind >= EVENT_PEER_MESSAGE)

@@ -76,7 +76,7 @@ static void log_mailboxes(const struct node *node)
     }
     LIST_EACH_ENTRY(const struct mbox_waiter, waiter, &mboxes->waiters, link) {
         node_log(node, LOG_LEVEL_INFO, "mailbox \"%s\" %d: t%x waits, flags 0x%x", waiter->name,
-                 waiter->index, waiter->asker.tid, waiter->flags & ~(uint32_t)MBOX_ONE_PIECE);
+                 waiter->index, waiter->asker.tid, waiter->flags);
     }
     node_log(node, LOG_LEVEL_INFO, "mailboxes: %zu entries, %llu bytes counted",
              mboxes->entry_count, (unsigned long long)(mboxes->table_bytes + mboxes->body_bytes));

@@ -14,17 +14,6 @@ enum {
     ANSWER_BYTES_MAX = 64 * 1024 /* a longer one is not worth a hash */
 };
 
-bool chain_is_blind(const struct client *client)
-{
-    return client->chain.host_state == FENCES_BLIND ||
-           client->identity.protocol < PROTOCOL_TASK_CAUSES;
-}
-
-static bool has_fences(const struct client *client)
-{
-    return client->chain.host_state != FENCES_NONE;
-}
-
 uint64_t chain_now(const struct client *client)
 {
     const uint64_t now = client->config.routes.next_time ? client->config.routes.next_time() : 1;
@@ -48,7 +37,7 @@ static struct cause *renew_cause(struct client *client, struct peer *peer, bool 
     }
     struct shared_cause *shared = peer->cause;
     if (!shared) {
-        client->chain.host_state = FENCES_BLIND;
+        client->chain.is_blind = client->chain.has_fences = true;
         learn_all(client);
         return NULL;
     }
@@ -86,7 +75,7 @@ void chain_take_report(struct client *client, struct peer *peer, uint64_t time)
 
 void chain_take_end(struct client *client, struct peer *peer)
 {
-    if (has_fences(client) && !is_on_this_host(client, peer->tid))
+    if (client->chain.has_fences && !is_on_this_host(client, peer->tid))
         chain_take_report(client, peer, chain_now(client));
 }
 
@@ -127,7 +116,7 @@ void chain_hear_all(struct client *client)
 
 void client_barrier_passed(struct client *client, bool has_unread)
 {
-    if (!has_unread && !has_fences(client))
+    if (!has_unread && !client->chain.has_fences)
         return;
     chain_hear_all(client);
     client->chain.heard_time = chain_now(client);
@@ -176,7 +165,6 @@ static bool may_show_report(enum message_type request, const struct message *ans
     case TM_SIGNAL:
         return answer->type != TM_DONE || answer->tm_done.status < 0;
     case TM_JOINGROUP:
-    case TM_JOIN_VIEWING:
     case TM_TEAM:
     case TM_PUTPIECE:
         return true;
@@ -192,7 +180,7 @@ void chain_learn_answer(struct client *client, enum message_type request, uint64
                                   : may_show_report(request, answer);
     if (request == TM_BARRIER)
         client_barrier_passed(client, false);
-    else if (is_news && has_fences(client))
+    else if (is_news && client->chain.has_fences)
         learn_all(client);
 }
 
@@ -229,7 +217,7 @@ int client_tell_cause(struct client *client, const int *tids, int count)
 
 int client_tell_last_cause(struct client *client)
 {
-    if (!client->chain.version || client->identity.protocol < PROTOCOL_TASK_CAUSES)
+    if (!client->chain.version)
         return 0;
     uint8_t bytes[CAUSE_BYTES_MAX];
     struct wr wr;

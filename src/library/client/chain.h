@@ -7,9 +7,9 @@
  * exit it tells its daemon, which passes that on with the notices. A barrier, a combined part of a
  * reduction, and news about groups, mailboxes or tasks may follow from any report so far.
  *
- * Until the first fence reaches a host, its tasks learn nothing, and so send no notes. Libraries
- * before 4.3.0 never send any. Beside one, a task is *blind*: it takes each message of its host to
- * follow from all earlier reports. The daemon announces both states (core/messages/fences.h). */
+ * Until the first fence reaches a host, its tasks learn nothing, and so send no notes. The daemon
+ * announces that fence (core/messages/fences.h). A task that has had no memory for a cause is
+ * *blind*: it takes each message of its host to follow from all earlier reports. */
 #ifndef CLIENT_CHAIN_H
 #define CLIENT_CHAIN_H
 
@@ -22,8 +22,9 @@ enum { CHAIN_QUESTIONS = 16 };
 
 /* A part of struct client. */
 struct chain {
-    uint8_t host_state; /* enum fence_state */
-    uint64_t version;   /* of |learnt|; 0 while that is empty */
+    bool has_fences; /* one has reached this host */
+    bool is_blind;
+    uint64_t version; /* of |learnt|; 0 while that is empty */
     struct cause learnt;
     struct cause heard;  /* the part of it that makes a poll wait: client_lacks_older() */
     uint64_t heard_time; /* of the last barrier, part, notice or message of this host */
@@ -32,7 +33,6 @@ struct chain {
 
 struct peer;
 
-bool chain_is_blind(const struct client *client);
 /* No earlier than any report that has reached this host. */
 uint64_t chain_now(const struct client *client);
 

@@ -49,7 +49,6 @@ typedef int (*client_send_f)(struct client_route *route, const struct msg_desc *
 struct client_route {
     client_send_f send;
     struct client_route *standby; /* a direct route that this shared-memory route displaces */
-    bool is_current;              /* the peer has the library of 4.3.0, or a later one */
 };
 
 /* Callbacks of a shell that has routes besides the daemon's socket. Each may be NULL. */
@@ -93,7 +92,6 @@ struct client_config {
     bool copy_in_place;
     bool skips_fences; /* client/fence.h */
     bool routes_only_bulk; /* client_route_only_bulk() */
-    bool wants_reasons; /* ask the daemon to explain its errors: client/reason.h */
     void (*show_waiting)(const char *text); /* news that cannot wait for an error; may be NULL */
     int last_wait;      /* for tests: the number of the request before the first */
     size_t piece_bytes; /* piece size of long mailbox entries; 0 = the default */
@@ -115,7 +113,6 @@ struct client_identity {
     struct wire_sink output; /* where the daemon sends our output; tid 0 = nowhere */
     struct wire_sink trace;
     const char *host_name; /* until the next enrolment or client_destroy() */
-    uint32_t protocol;     /* the task protocol of this connection */
     /* The daemon keeps the remaining fields up to date. */
     int manager; /* tid of the resource manager, 0 = none */
     struct client_tracer tracer;

@@ -127,17 +127,6 @@ static void take_name(struct client *client, int sender, const struct name *name
     marks_add(&debt->marks, &(struct mark){.last = name->wait_id, .label = name->label});
 }
 
-static bool read_name(struct rd *rd, const struct msg *opening, struct name *name)
-{
-    if (opening->encoding == ENCODING_NAMES)
-        return name_read(rd, name);
-    name->source = (uint32_t)opening->source;
-    name->receiver = rd_u32(rd) & TID_LOCAL;
-    name->wait_id = rd_u32(rd);
-    name->label = LABEL_ANY;
-    return rd_ok(rd);
-}
-
 /* Reads the body in steps, since a delivery must not need memory. */
 void debts_take_names(struct client *client, struct msg *opening)
 {
@@ -154,7 +143,7 @@ void debts_take_names(struct client *client, struct msg *opening)
             unread -= more;
             rd = rd_init(bytes, left + more);
         }
-        if (!read_name(&rd, opening, &name))
+        if (!name_read(&rd, &name))
             break;
         take_name(client, opening->source, &name, times);
     }
@@ -162,7 +151,6 @@ void debts_take_names(struct client *client, struct msg *opening)
         client_pass_debts(client);
 }
 
-/* A debt of 4.2.0 lacks the second time, which then reads as 0. */
 bool debt_to_closing(const struct client *client, struct msg *debt)
 {
     uint8_t bytes[DEBT_BYTES] = {0};

@@ -89,20 +89,13 @@ static int close_since(struct client *client, struct circle *circle, uint64_t tu
     return count;
 }
 
-/* An older daemon takes only a multicast with one receiver for a fence. */
-static size_t opened_max(const struct client *client)
-{
-    return client->identity.protocol >= PROTOCOL_TASK_CAUSES ? OPENED_MAX : 1;
-}
-
 static int open_to(struct client *client, const uint32_t *tids, size_t count)
 {
-    const size_t step = opened_max(client);
     uint32_t wait_id = 0;
     for (size_t i = 0; i < count; i++)
         wait_id |= wait_id_for(peer_find(client, (int)tids[i]), 0);
-    for (size_t done = 0; done < count; done += step)
-        if (send_opening(client, tids + done, MIN_OF(count - done, step),
+    for (size_t done = 0; done < count; done += OPENED_MAX)
+        if (send_opening(client, tids + done, MIN_OF(count - done, (size_t)OPENED_MAX),
                          desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, wait_id, NULL)) < 0)
             return CLIENT_PvmNoMem;
     return 0;
@@ -132,7 +125,7 @@ static bool send_names(struct peer *peer, const struct wr *names)
 {
     struct msg_desc desc = desc_quiet(TAG_CONTROL_FENCE, ENCODING_NAMES, 0, names);
     desc.sequence = peer->sent + 1;
-    if (!peer->route || !peer->route->is_current || names->length > NAMES_BYTES_MAX ||
+    if (!peer->route || names->length > NAMES_BYTES_MAX ||
         peer->route->send(peer->route, &desc) != 1)
         return false;
     peer->sent++;
@@ -252,7 +245,7 @@ static int send_to_host(struct client *client, const uint32_t *tids, size_t coun
             return CLIENT_PvmNoMem;
         const struct peer *peer = peer_get(client, (int)tids[i]);
         add_mark(peer->receiver, peer->sent + 1, label_of(context, tag),
-                 count > 1 && count <= opened_max(client));
+                 count > 1 && count <= OPENED_MAX);
     }
     return 0;
 }
@@ -304,7 +297,7 @@ bool client_hand_names(struct client *client, int leader, int root)
     if (!circle || client->unfenced.count == 0)
         return true;
     struct peer *peer = peer_get(client, leader);
-    if (!peer || circle->has_dropped || chain_is_blind(client))
+    if (!peer || circle->has_dropped || client->chain.is_blind)
         return false;
     struct names names = {0};
     LIST_EACH_ENTRY(struct receiver, receiver, &circle->receivers, link) {

@@ -114,7 +114,7 @@ static void take_opening(struct client *client, struct peer *peer, struct msg *o
         opening->time = chain_now(client);
     peer->report_time = MAX_OF(peer->report_time, opening->time);
     chain_take_report(client, peer, peer->report_time);
-    if (opening->length > 0 && client->identity.protocol >= PROTOCOL_TASK_FENCES)
+    if (opening->length > 0)
         debts_take_names(client, opening);
     msg_destroy(opening);
 }
@@ -173,7 +173,7 @@ void client_end_poll(struct client *client, int status, bool is_probe)
  * taken follows from |msg|, since that would have brought the report. A blind task cannot tell. */
 static bool brings_report(const struct client *client, const struct msg *msg)
 {
-    return msg->cause && !msg->cause->is_far && !chain_is_blind(client) &&
+    return msg->cause && !msg->cause->is_far && !client->chain.is_blind &&
            !cause_includes(&client->chain.heard, &msg->cause->cause);
 }
 
@@ -237,7 +237,7 @@ static bool precedes(const struct client *client, const struct msg *hold, struct
 {
     if (hold->time > event.time)
         return false;
-    return chain_is_blind(client) ||
+    return client->chain.is_blind ||
            (event.cause && cause_covers(event.cause, (uint32_t)hold->source, hold->reported));
 }
 

@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#define LABEL_ANY ((uint32_t)ENCODING_XDR) /* as in the fences of 4.2.0 */
+#define LABEL_ANY ((uint32_t)ENCODING_XDR)
 
 uint32_t label_of(int context, int tag);
 /* |context| and |tag| may be -1. */

@@ -224,7 +224,6 @@ int life_enrolled(struct client *client, const struct wire_tm_enrolled *answer)
     identity->parent = answer->parent ? answer->parent : CLIENT_PvmNoParent;
     identity->daemon_tid = (int)answer->daemon_tid;
     identity->host_name = host_name;
-    identity->protocol = answer->version;
     const struct wire_sink nowhere = {0};
     identity->output = answer->sinks.count > 0 ? answer->sinks.items[0] : nowhere;
     if (identity->trace.tid >= 0) /* else the program refuses to be traced */

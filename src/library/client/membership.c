@@ -12,11 +12,6 @@ enum { IS_MEMBER = 1, IS_COUNTED = 2 };
 
 int membership_begin(struct client *client)
 {
-    if (client->identity.protocol < PROTOCOL_TASK_TEAMS)
-        return reason_give(client, CLIENT_PvmBadVersion,
-                           "a team needs a newer PVM than the daemon of host \"%s\"; delete and "
-                           "add that host, or halt and start again",
-                           client->identity.host_name);
     if (!client->team && !(client->team = mem_calloc(1, sizeof(*client->team))))
         return CLIENT_PvmNoMem;
     return 0;

@@ -27,7 +27,7 @@ struct membership {
     bool has_talked; /* since the last version */
 };
 
-/* Call before TEAM_JOIN. Returns 0, PvmNoMem, or PvmBadVersion with a reason. */
+/* Call before TEAM_JOIN. Returns 0 or PvmNoMem. */
 int membership_begin(struct client *client);
 /* Queues TEAM_LEAVE and ends the membership. Returns the number of that request, or an error. */
 int membership_leave(struct client *client);

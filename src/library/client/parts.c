@@ -13,7 +13,6 @@ struct channel {
     struct part_id id; /* with the root of the forgone parts, or 0 if they have several */
     struct list aside; /* struct msg, older than those in the queue */
     size_t forgone;
-    size_t hidden; /* further ones, which count only if the sender stamps */
 };
 
 /* ---- channels ---- */
@@ -28,10 +27,9 @@ static uint64_t group_key(const struct part_id *id)
     return (uint64_t)id->group << 1 | (id->stamp & PART_VERDICT);
 }
 
-/* The sign of the group's id hides a message from earlier builds. */
 static struct part_id id_of(const struct client *client, const struct msg *msg)
 {
-    return (struct part_id){msg->source, msg->tag, match_first_int(client, msg) & INT32_MAX,
+    return (struct part_id){msg->source, msg->tag, match_first_int(client, msg),
                             (uint32_t)msg->wait_id};
 }
 
@@ -60,7 +58,7 @@ static struct channel *channel_make(struct client *client, const struct part_id 
 /* Frees |channel| if it is in step again. It may be NULL. */
 static void channel_tidy(struct client *client, struct channel *channel)
 {
-    if (!channel || channel->forgone || channel->hidden || !list_is_empty(&channel->aside))
+    if (!channel || channel->forgone || !list_is_empty(&channel->aside))
         return;
     mem_free(
         map_remove2(&client->parts.channels, sender_key(&channel->id), group_key(&channel->id)));
@@ -98,14 +96,9 @@ static int find_oldest(struct client *client, const struct part_id *id,
 /* Counts |msg| and returns true if its call has forgone it. */
 static bool is_forgone(struct channel *channel, const struct msg *msg)
 {
-    if (!parts_have_same_root(channel->id.stamp, (uint32_t)msg->wait_id))
+    if (!channel->forgone || !parts_have_same_root(channel->id.stamp, (uint32_t)msg->wait_id))
         return false;
-    if (msg->wait_id == 0)
-        channel->hidden = 0;
-    size_t *count = channel->hidden ? &channel->hidden : &channel->forgone;
-    if (*count == 0)
-        return false;
-    --*count;
+    channel->forgone--;
     return true;
 }
 
@@ -131,8 +124,7 @@ static COLD bool is_unwanted(struct client *client, const struct msg *msg)
     struct msg *older = NULL;
     if (!channel || !list_is_empty(&client->handlers.staged))
         return false;
-    const bool is_dropped = (channel->forgone || channel->hidden) &&
-                            find_wanted(client, &id, channel, &older) == 0 &&
+    const bool is_dropped = channel->forgone && find_wanted(client, &id, channel, &older) == 0 &&
                             is_forgone(channel, msg);
     channel_tidy(client, channel);
     return is_dropped;
@@ -140,8 +132,6 @@ static COLD bool is_unwanted(struct client *client, const struct msg *msg)
 
 bool parts_arrive(struct client *client, struct msg *msg)
 {
-    if (msg->wait_id & PART_REFUSAL)
-        return false;
     struct peer *peer = peer_find(client, msg->source);
     if (peer)
         msg->wait_id = (int)peer_take_stamp(peer, (uint32_t)msg->wait_id);
@@ -158,7 +148,7 @@ void parts_queued(struct client *client, const struct msg *msg)
     const struct part_id id = id_of(client, msg);
     struct channel *channel = channel_find(client, &id);
     struct msg *oldest = NULL;
-    if (channel && (channel->forgone || channel->hidden))
+    if (channel && channel->forgone)
         find_wanted(client, &id, channel, &oldest);
     channel_tidy(client, channel);
 }
@@ -222,7 +212,7 @@ int parts_take_near(struct client *client, struct part_id *part, void *bytes, si
     return status;
 }
 
-bool parts_forgo(struct client *client, struct part_id *part, bool is_hidden)
+bool parts_forgo(struct client *client, struct part_id *part)
 {
     struct channel *channel = channel_make(client, part);
     struct msg *msg = NULL;
@@ -231,16 +221,13 @@ bool parts_forgo(struct client *client, struct part_id *part, bool is_hidden)
         return false;
     }
     const bool has_come = find_wanted(client, part, channel, &msg) > 0;
-    if (!channel->forgone && !channel->hidden)
+    if (!channel->forgone)
         channel->id.stamp = part->stamp;
     else if (!parts_have_same_root(channel->id.stamp, part->stamp))
         channel->id.stamp &= PART_VERDICT;
     if (has_come)
         part->stamp = (uint32_t)msg->wait_id;
-    if (is_hidden)
-        channel->hidden++;
-    else
-        channel->forgone++;
+    channel->forgone++;
     find_wanted(client, &channel->id, channel, &msg);
     channel_tidy(client, channel);
     return has_come;
@@ -265,10 +252,10 @@ static void drop_forgone(struct client *client, int tid, bool is_last)
 {
     MAP_EACH_BACKWARDS(struct channel, channel, &client->parts.channels) {
         struct msg *msg = NULL;
-        if (channel->id.tid != tid || (!channel->forgone && !channel->hidden))
+        if (channel->id.tid != tid || !channel->forgone)
             continue;
         if (find_wanted(client, &channel->id, channel, &msg) == 0 && is_last)
-            channel->forgone = channel->hidden = 0;
+            channel->forgone = 0;
         channel_tidy(client, channel);
     }
 }
@@ -291,12 +278,6 @@ bool parts_have_rest(const struct client *client)
 {
     const struct msg *msg = bufs_find(client, client->thread->receive_mid);
     return msg && msg_left(msg) > 0;
-}
-
-bool parts_are_stamped(const struct client *client, int tid)
-{
-    const struct peer *peer = peer_find(client, tid);
-    return peer && peer->stamp_in != 0;
 }
 
 /* ---- sending ---- */

@@ -9,10 +9,9 @@
  *   member on the way to two roots gets parts for both from one sender, in that sender's order.
  * - A call that ends without its part *forgoes* it, and the part is dropped when it has come.
  *
- * A part begins with the id of its group. It also has a *stamp*, which describes its call, and is 0
- * if an earlier build has sent it. Those builds would misread a longer head, so the stamp is the
- * message's wait id. That costs a cache line in shared memory, so it is sent only when it differs
- * from the last one. */
+ * A part begins with the id of its group. It also has a *stamp*, which describes its call. The
+ * stamp is the message's wait id. That costs a cache line in shared memory, so it is sent only when
+ * it differs from the last one. */
 #ifndef CLIENT_PARTS_H
 #define CLIENT_PARTS_H
 
@@ -23,8 +22,7 @@
 enum {
     PART_VERDICT = 1,           /* such messages have their own channel */
     PART_COMBINED_BIT = 1 << 6, /* it stands for further members of its host */
-    PART_REFUSAL = 1 << 8,      /* the note of a refused call, which is dropped when it arrives */
-    PART_ROOT_SHIFT = 9         /* the rest names the root; 0 passes for any */
+    PART_ROOT_SHIFT = 8         /* the rest names the root; 0 passes for any */
 };
 
 struct part_id {
@@ -53,15 +51,12 @@ void parts_break(struct client *client);
 int parts_receive(struct client *client, struct part_id *part);
 /* As client_take_near(). */
 int parts_take_near(struct client *client, struct part_id *part, void *bytes, size_t room);
-/* Forgoes the next part. If |is_hidden|, an earlier build does not count this call, so a part
- * without a stamp is that of the next. Returns true if the part had come, and has set its stamp. */
-bool parts_forgo(struct client *client, struct part_id *part, bool is_hidden);
+/* Forgoes the next part. Returns true if the part had come, and has set its stamp. */
+bool parts_forgo(struct client *client, struct part_id *part);
 /* The tag of an unreceived part of |tid| in |group|, or -1. Unless |tag| is -1, it must be that. */
 int parts_find_tag(struct client *client, int tid, int tag, int group);
 /* True if the active receive buffer has more than was unpacked. */
 bool parts_have_rest(const struct client *client);
-/* True if |tid| is known to stamp its parts. */
-bool parts_are_stamped(const struct client *client, int tid);
 
 /* ---- inside the client ---- */
 

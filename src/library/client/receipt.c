@@ -159,10 +159,6 @@ static int check_on_receiver(struct client *client, struct receipt_wait *wait,
                              struct receipt *receipt, int64_t now_ns)
 {
     const int tid = wait->tids[wait->left - 1];
-    if (client->identity.protocol < PROTOCOL_TASK_NEEDS) {
-        set_awaited(client, receipt, 0);
-        return RECEIPTS_FLUSH;
-    }
     if (tid == wait->needed && now_ns >= wait->repeat_ns) {
         wait->repeat_ns = wait->began_ns + REPEAT_FACTOR * (now_ns - wait->began_ns);
         if (send_receipt_message(client, tid, false))

@@ -60,8 +60,6 @@ bool client_would_overtake(const struct client *client, const int *tids, int cou
         if (!is_local_task(client, tids[i]) || (count > 1 && tids[i] == client->identity.tid))
             continue;
         const struct peer *peer = map_get(&client->peers, (uint32_t)tids[i]);
-        if (peer && peer->is_near && !has_pair_for(peer, (size_t)count))
-            return true; /* its way depends on how many of |tids| differ */
         takes_daemon |= !peer || !peer->is_near;
         has_local = true;
     }

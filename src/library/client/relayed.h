@@ -19,13 +19,6 @@ static inline bool is_local_task(const struct client *client, int tid)
            !tids_are_nodes(tid, client->identity.tid);
 }
 
-/* True if a message with |count| receivers can reach |peer|, which may be NULL, in shared memory.
- * An older library would take a multicast before the others have it. */
-static inline bool has_pair_for(const struct peer *peer, size_t count)
-{
-    return peer && peer->is_near && (count == 1 || peer->route->is_current);
-}
-
 /* Records a message to |tid| that has taken the daemon's pair |way|, or with NULL its socket. */
 void relayed_note(struct client *client, int tid, const struct client_route *way);
 

@@ -20,7 +20,6 @@
 
 enum {
     SPAWN_COUNT_MAX = 262143, /* local part of a tid */
-    SPAWN_ON_HOST = 1,
     HOSTS_MAX = 4095,
     NOTIFY_TASK_EXIT = 1,
     NOTIFY_HOST_DELETE = 2,
@@ -44,7 +43,6 @@ struct request {
     struct reason_lines reasons; /* that came before the answer */
     int manager;           /* the tid that was asked; 0 = the daemon */
     struct slice question; /* resent to the daemon if the manager ends */
-    bool is_probing;       /* |question| waits for the answer to probe_daemon() */
     struct upload *upload; /* of a long put; NULL */
 };
 
@@ -113,21 +111,6 @@ static void request_destroy(struct request *request)
     mem_free(request);
 }
 
-/* A daemon of the first release drops a task that sends TM_HOSTFILE or TM_PUTPIECE, and has the
- * same task protocol as later ones. Only those give a reason for a spawn on no host. So such a
- * spawn goes first, and |message| waits in request->question for the outcome. */
-static int probe_daemon(struct client *client, struct request *request,
-                        const struct message *message)
-{
-    const struct message spawn = {
-        .type = TM_SPAWN,
-        .tm_spawn = {.wait = message->tm_done.wait, .flags = SPAWN_ON_HOST, .where = "no host",
-                     .count = 1}};
-    const int status = encode_message(message, &request->question);
-    request->is_probing = true;
-    return status < 0 ? status : request_queue(client, &spawn);
-}
-
 static PRINTF_LIKE(2, 3) void give_reason(struct request *request, const char *format, ...)
 {
     char text[512];
@@ -136,30 +119,6 @@ static PRINTF_LIKE(2, 3) void give_reason(struct request *request, const char *f
     str_format_args(text, sizeof(text), format, args);
     va_end(args);
     reason_lines_add(&request->reasons, REASON_OTHER, text);
-}
-
-static int probe_answered(struct client *client, struct request *request)
-{
-    request->is_probing = false;
-    if (request->reasons.text.length) {
-        reason_lines_fini(&request->reasons);
-        if (queue_body(client, request->question) < 0)
-            return CLIENT_PvmNoMem;
-        request->question = (struct slice){0};
-        return 0;
-    }
-    const struct message refusal = {
-        .type = TM_DONE,
-        .tm_done.status = request->upload ? CLIENT_PvmNoMem : CLIENT_PvmBadVersion};
-    give_reason(request,
-                "%s needs a newer PVM than the daemon of host \"%s\"; delete and add that host, or "
-                "halt and start again",
-                request->upload ? "a mailbox message of more than 2 MiB"
-                                : "a hostfile for a running virtual machine",
-                client->identity.host_name);
-    request->failure = encode_message(&refusal, &request->answer);
-    request->is_answered = true;
-    return 0;
 }
 
 /* Sends the request to the resource manager or the daemon. */
@@ -172,10 +131,6 @@ static int send_request(struct client *client, struct request *request, int wait
             return CLIENT_PvmNoMem;
         message = upload_next(request->upload);
     }
-    /* Tests that choose the size of pieces have a current daemon. */
-    if ((request->upload || message->type == TM_HOSTFILE) && client->config.wants_reasons &&
-        !client->config.piece_bytes)
-        return probe_daemon(client, request, message);
     const int manager = manager_of(client, message->type);
     if (!manager)
         return request_queue(client, message);
@@ -247,8 +202,6 @@ int client_request(struct client *client, struct message *message)
     request->hash = chain_question(message);
     /* Every such message begins with its wait number. */
     message->tm_done.wait = (uint32_t)wait;
-    if (client->config.wants_reasons)
-        message->tm_done.wait |= WIRE_WAIT_WANTS_REASONS;
     const int status = send_request(client, request, wait, message);
     if (status < 0) {
         client_forget(client, wait);
@@ -291,8 +244,6 @@ static int take_piece(struct client *client, struct request *request,
 static int take_answer(struct client *client, struct request *request,
                        const struct message *message, const struct slice *body)
 {
-    if (request->is_probing)
-        return probe_answered(client, request);
     if (message->type == TM_PIECE)
         return take_piece(client, request, &message->tm_piece);
     if (upload_has_more(request->upload) && message->type == TM_DONE &&
@@ -324,7 +275,7 @@ int request_answered(struct client *client, const struct slice *body)
     } else if (message.type == TM_FORGET) {
         status = forget_peers(client, &message.tm_forget);
     } else if (message.type == TM_FENCES) {
-        client->chain.host_state = MAX_OF(client->chain.host_state, message.tm_fences.state);
+        client->chain.has_fences |= message.tm_fences.has_fences;
     } else if (message.type == TM_CAUSE) {
         status = chain_take_last(client, &message.tm_cause);
     } else if (message.type == TM_TEAM_STATE) {
@@ -334,7 +285,7 @@ int request_answered(struct client *client, const struct slice *body)
         if (!message.tm_suspended.is_on)
             client->identity.resumptions++;
     } else if (has_answer(message.type)) {
-        const uint32_t wait = message.tm_done.wait & ~WIRE_WAIT_WANTS_REASONS;
+        const uint32_t wait = message.tm_done.wait;
         struct request *request = map_get(&client->requests, wait);
         if (request && message.type == TM_REASON) {
             const struct wire_tm_reason *reason = &message.tm_reason;

@@ -121,7 +121,7 @@ void roll_notice(struct client *client, const struct msg *msg)
 bool roll_is_needed(const struct client *client, const int *tids, size_t count)
 {
     const bool knows_ends = client->roll.told[0].count || client->roll.told[1].count;
-    for (size_t i = 0; i < count && client->identity.protocol >= ROLL_TASK_PROTOCOL; i++) {
+    for (size_t i = 0; i < count; i++) {
         if (!tids[i] || (knows_ends && has_mark(client, (uint32_t)tids[i])))
             return true;
     }
@@ -324,16 +324,12 @@ static struct giving *giving_make(struct client *client, const char *name)
 
 int roll_give(struct client *client, const char *name, int root)
 {
-    if (client->identity.protocol < ROLL_TASK_PROTOCOL)
-        return 0;
     struct giving *giving = giving_make(client, name);
     return giving && map_put(&giving->roots, (uint32_t)root, giving) == 0 ? 0 : CLIENT_PvmNoMem;
 }
 
 int roll_note_size(struct client *client, const char *name, int size)
 {
-    if (client->identity.protocol < ROLL_TASK_PROTOCOL)
-        return 0;
     struct giving *giving = size ? giving_make(client, name) : giving_find(client, name);
     if (giving)
         giving->size = size;
@@ -352,7 +348,7 @@ static int leave_as_giver(struct client *client, struct giving *giving, bool exi
     size_t count = 0;
     if (!gifts)
         return CLIENT_PvmNoMem;
-    if (exits && client->identity.protocol >= PROTOCOL_TASK_EXITS)
+    if (exits)
         gifts[count++].root = WIRE_GIFT_EXITS;
     for (size_t i = 0; i < giving->roots.count; i++) {
         const uint32_t root = (uint32_t)giving->roots.entries[i].key;

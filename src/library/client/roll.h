@@ -15,8 +15,6 @@
 #include "base/map.h"
 #include "client/client.h"
 
-enum { ROLL_TASK_PROTOCOL = 3 }; /* the first that has TM_ROLL */
-
 /* ---- the root ---- */
 
 struct roll {

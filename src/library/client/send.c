@@ -292,7 +292,7 @@ static NOINLINE int fence_off(struct client *client, const uint32_t *tids, size_
     const int context = client->thread->context;
     if (context == TID_CONTEXT_CONTROL || team_context_is_own(context) ||
         is_under_view(client, tag) || client->thread->skips_fences || client->config.skips_fences ||
-        direct_is_asked(client) || client->identity.protocol < PROTOCOL_TASK_FENCES)
+        direct_is_asked(client))
         return 0;
     return fences_send(client, tids, count, tag);
 }
@@ -599,7 +599,7 @@ static size_t deal_out(struct client *client, const struct msg *msg, uint32_t *s
 
 /* Sends through shared memory, and returns as deal_out(). The first receiver could answer before
  * the last has its slot, so all get the message at one moment. If a receiver is on another host or
- * has no pair for that, all are left to the daemon, since an answer could overtake the daemon's
+ * has no pair, all are left to the daemon, since an answer could overtake the daemon's
  * copy. */
 static size_t mcast_near(struct client *client, const struct msg *msg, uint32_t *set, size_t count,
                          const struct message_head *head)
@@ -609,7 +609,7 @@ static size_t mcast_near(struct client *client, const struct msg *msg, uint32_t 
     for (size_t i = 0; i < count; i++) {
         const struct peer *peer = near_peer(client, set[i]);
         if (!is_on_this_host(client, (int)set[i]) ||
-            (is_local_task(client, (int)set[i]) && !has_pair_for(peer, count)))
+            (is_local_task(client, (int)set[i]) && !peer))
             return count;
         if (peer)
             paired++;

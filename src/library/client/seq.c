@@ -157,8 +157,6 @@ static enum wire_input input_of(const struct peer *peer)
 
 int client_tell_tallies(struct client *client, uint32_t question)
 {
-    if (client->identity.protocol < PROTOCOL_TASK_TALLIES)
-        return 0;
     struct wire_tally *tallies = mem_calloc(client->peers.count + 1, sizeof(*tallies));
     size_t count = 0;
     if (!tallies)

@@ -321,7 +321,7 @@ static bool run_rounds(struct tokens *tokens)
     if (current_barrier(tokens)->arrivals < tokens->near_count)
         return false;
     if (!tokens->rounds.has_arrived)
-        rounds_arrive(&tokens->rounds, 0, false);
+        rounds_arrive(&tokens->rounds, false);
     while ((move = rounds_step(&tokens->rounds, &token, &to)) == ROUNDS_SEND)
         send_token(tokens, tokens->leaders[to], token.round);
     return move == ROUNDS_PASS;

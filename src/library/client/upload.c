@@ -14,7 +14,6 @@ struct upload {
     uint8_t bytes[]; /* the message, then the name */
 };
 
-/* A message that fits one request stays in one piece, so that older libraries can read it. */
 bool upload_is_needed(const struct client_config *config, const struct message *request)
 {
     const size_t bytes_max = config->piece_bytes ? config->piece_bytes : WIRE_MBOX_PIECE_BYTES_MAX;

@@ -12,7 +12,6 @@ struct held_view {
     char *name;
     uint64_t number;             /* 0 = none */
     struct wire_group_info info; /* its members */
-    uint64_t tries;              /* since this task joined */
     uint64_t checked;            /* for the shell; 0 in a new view */
 };
 

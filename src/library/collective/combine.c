@@ -183,7 +183,7 @@ static void combine_without_stripes(struct planner *planner)
             combine_collected(planner);
         planner_hand_down(planner, PLAN_RESULT, task->count);
     } else if (task->line->sites == 1 || !ordered_allreduce(planner, is_halved(planner))) {
-        planner_probe(planner);
+        planner_meet(planner);
         combine_by_rank(planner);
     }
 }

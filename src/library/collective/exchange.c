@@ -224,7 +224,7 @@ void exchange_alltoall(struct planner *planner)
     if (plan_lean_alltoall(planner, are_many))
         return;
     if (are_many)
-        planner_probe(planner);
+        planner_meet(planner);
     if (are_many && !planner_is_longer(planner, BRUCK_BYTES_MAX))
         exchange_by_bruck(planner);
     else
@@ -238,7 +238,7 @@ void exchange_uneven(struct planner *planner)
         return;
     }
     if (planner->members > PLAN_FEW_MEMBERS)
-        planner_probe(planner);
+        planner_meet(planner);
     send_each_to_each(planner);
     planner_meet(planner);
 }

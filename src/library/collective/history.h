@@ -7,9 +7,7 @@
  * all that it has received. In the end each member has heard of all, so all judge alike.
  *
  * Members that are apart may still make a call that none of them repeats, since that is how a
- * program agrees on the step at which it resumes.
- *
- * Earlier builds send 0 and ignore the word. Merging keeps a 0, so all learn of such a member. */
+ * program agrees on the step at which it resumes. */
 #ifndef COLLECTIVE_HISTORY_H
 #define COLLECTIVE_HISTORY_H
 
@@ -28,8 +26,6 @@ int32_t history_word(const struct history *history, uint64_t signature);
 int32_t history_merge(int32_t word, int32_t other);
 /* True if the call with this final |word| must fail. */
 bool history_forbids(int32_t word);
-/* True if this final |word| shows that all members have the lean plans (collective/plan.h). */
-bool history_allows_lean(int32_t word);
 
 /* Call |number| of view |era| has had a result, and the final |word|. */
 void history_succeeded(struct history *history, int32_t era, int32_t number, int32_t word);

@@ -41,7 +41,7 @@ bool plan_make(struct plan *plan, const struct plan_task *task)
         .plan = plan, .task = *task, .members = task->line->members, .stations = task->line->sites};
     plan->steps = plan->few;
     plan->capacity = ARRAY_LEN(plan->few);
-    plan->count = plan->work_items = plan->probe = plan->balance = 0;
+    plan->count = plan->work_items = plan->balance = 0;
     plan->written_last = (struct plan_range){0};
     plan->receives = plan->has_lean = plan->has_shortcut = plan->has_stripes = false;
     switch (task->operation) {

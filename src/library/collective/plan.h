@@ -16,10 +16,9 @@
  * The program's operator may fail in the last step of one member alone. Such a plan *closes* with
  * a second meeting, so that all fail.
  *
- * Libraries before 4.3.0 lack the *lean* plans, which spare the links between sites. A lean plan
- * has the same result as the one that it replaces. Libraries before 4.4.0 lack the *shortcut* of
- * the meeting (collective/planner.h), and those up to 4.4.0 the *stripes* of a long allreduce
- * (collective/stripes.h). */
+ * A *lean* plan spares the links between sites, and has the same result as the plain one that it
+ * replaces. Members that disagree fall back on plain plans, without the *shortcut* of the meeting
+ * (collective/planner.h) and the *stripes* of a long allreduce (collective/stripes.h). */
 #ifndef COLLECTIVE_PLAN_H
 #define COLLECTIVE_PLAN_H
 
@@ -70,10 +69,10 @@ struct plan_task {
     size_t count;            /* items in one part */
     size_t item_bytes;       /* the same in all members, whatever their data format */
     bool is_whole;           /* the operator must get whole parts */
-    bool is_ordered, closes; /* for an allreduce; earlier builds know neither */
-    bool may_be_lean;        /* all members are known to have those plans */
-    bool may_shortcut;       /* all members are known to have the shortcut */
-    bool has_cores;          /* all members are known to have stripes, and a core each */
+    bool is_ordered, closes; /* for an allreduce */
+    bool may_be_lean;        /* false in a fallback */
+    bool may_shortcut;       /* likewise */
+    bool has_cores;          /* all members are known to have a core each */
     bool skips_meeting;      /* members are trusted to agree, so no empty message is sent */
     int root;                /* instance, or 0 */
     /* By instance, for a buffer with an uneven part of each member; else NULL. */
@@ -126,7 +125,6 @@ struct plan {
     bool has_lean;     /* it is lean, or would be with |may_be_lean| */
     bool has_shortcut; /* it takes the shortcut, or would with |may_shortcut| */
     bool has_stripes;  /* it has stripes, or would have with |has_cores| */
-    size_t probe;      /* the count of steps after which a lean plan can take over; 0 = never */
     uint32_t balance;
     size_t capacity;
     struct plan_step few[PLAN_FEW_STEPS];

@@ -370,10 +370,3 @@ void planner_meet(struct planner *planner)
     planner_list_edges(planner, &edges);
     planner_meet_along(planner, &edges);
 }
-
-void planner_probe(struct planner *planner)
-{
-    planner_meet(planner);
-    if (planner->plan->has_lean)
-        planner->plan->probe = planner->plan->count;
-}

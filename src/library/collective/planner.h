@@ -64,7 +64,7 @@ struct edges {
 
 /* As mem_calloc(). With NULL the plan has failed. */
 void *planner_allocate(struct planner *planner, int count, size_t size);
-/* Call it where a lean plan is the better one. Returns true if all members have it. */
+/* Call it where a lean plan is the better one. Returns true if the task allows it. */
 bool planner_choose_lean(struct planner *planner);
 
 static inline bool is_power_of_two(int number)
@@ -135,7 +135,7 @@ static inline int number_in_turn(const struct round *round, int turn)
 void planner_list_edges(struct planner *planner, struct edges *edges);
 /* The same for the tree of this member's site alone, whose leader then has no parent. */
 void planner_list_site_edges(struct planner *planner, struct edges *edges);
-/* As planner_list_edges(), with the shortcut if all members have it. A site outside the core then
+/* As planner_list_edges(), with the shortcut if the task allows it. A site outside the core then
  * sends both to its parent and to the parent's first partner, so the first round does not wait for
  * that site. This saves one hop, and leaves as many as a barrier has. */
 void planner_list_shortcut_edges(struct planner *planner, struct edges *edges);
@@ -143,8 +143,6 @@ void planner_list_shortcut_edges(struct planner *planner, struct edges *edges);
 void planner_meet_along(struct planner *planner, const struct edges *edges);
 /* Adds a meeting without items. */
 void planner_meet(struct planner *planner);
-/* The same at the beginning of a plan that is not lean. */
-void planner_probe(struct planner *planner);
 /* Passes the |count| items of |buffer| down the tree that this member has joined last. */
 void planner_hand_down(struct planner *planner, enum plan_buffer buffer, size_t count);
 

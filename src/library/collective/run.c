@@ -32,11 +32,6 @@ int32_t run_count(const struct plan_task *task)
     return (int32_t)(digest & INT32_MAX);
 }
 
-static int32_t greeting_of(const struct run *run)
-{
-    return run->plan->has_stripes ? RUN_STRIPES_GREETING : RUN_GREETING;
-}
-
 /* ---- receiving ---- */
 
 static bool is_fallback(const struct run_head *head)
@@ -69,7 +64,7 @@ static int receive_head(struct run *run, const struct plan_step *step, struct ru
                                               landing_place(run, step), step->count);
         if (status <= 0 || !is_left_over(run, head))
             return status;
-        run->is_greeted = head->call == greeting_of(run);
+        run->is_greeted = head->call == RUN_GREETING;
     }
 }
 
@@ -153,7 +148,7 @@ static bool receive_step(struct run *run, const struct plan_step *step)
 static int send_step(const struct run *run, const struct plan_step *step, const char *items)
 {
     if (run->greets) {
-        const struct run_head greeting = {.era = run->head.era, .call = greeting_of(run)};
+        const struct run_head greeting = {.era = run->head.era, .call = RUN_GREETING};
         const int status = run->port->send(run->context, step->peer, &greeting, NULL, 0);
         if (status < 0)
             return status;
@@ -228,35 +223,20 @@ static COLD void send_notes(struct run *run)
     tell_neighbours(run, &note);
 }
 
-bool run_turns_lean(const struct run *run)
+static bool asks_for_cores(const struct run *run, enum run_cores cores)
 {
-    return run->status == 0 && run->plan->probe && run->next == run->plan->probe &&
-           history_allows_lean(run->word) && !is_fallback(&run->head);
+    return run->plan->has_stripes && cores == RUN_UNKNOWN;
 }
 
-bool run_allows_lean(const struct run *run)
+void run_learn(const struct run *run, enum run_cores *cores)
 {
-    return run->status == 0 && history_allows_lean(run->word);
-}
-
-/* The knowledge that a greeting in this run would bring, or NULL. No plan has both features. */
-static enum run_support *open_question(const struct run *run, struct run_knowledge *known)
-{
-    if (run->plan->has_shortcut && known->shortcut == RUN_UNKNOWN)
-        return &known->shortcut;
-    return run->plan->has_stripes && known->stripes == RUN_UNKNOWN ? &known->stripes : NULL;
-}
-
-void run_learn(const struct run *run, struct run_knowledge *known)
-{
-    enum run_support *answer = run->status == 0 ? open_question(run, known) : NULL;
     if (is_fallback(&run->head))
-        *known = (struct run_knowledge){RUN_UNKNOWN, RUN_UNKNOWN};
-    else if (answer)
-        *answer = run->greets ? RUN_IN_ALL : RUN_LACKING;
+        *cores = RUN_UNKNOWN;
+    else if (run->status == 0 && asks_for_cores(run, *cores))
+        *cores = run->greets ? RUN_IN_ALL : RUN_LACKING;
 }
 
-void run_prepare(struct run *run, bool falls_back, struct run_knowledge known)
+void run_prepare(struct run *run, bool falls_back, enum run_cores cores)
 {
     if (falls_back)
         run->head.kind |= RUN_KIND_FALLBACK;
@@ -268,13 +248,13 @@ void run_prepare(struct run *run, bool falls_back, struct run_knowledge known)
         run->head.kind |= RUN_KIND_SHORTCUT;
     if (run->plan->has_stripes && run->task->has_cores)
         run->head.kind |= RUN_KIND_STRIPES;
-    run->greets = open_question(run, &known) != NULL;
+    run->greets = asks_for_cores(run, cores);
 }
 
 bool run_advance(struct run *run)
 {
     /* A step that fails stays the next one, so that the receiver of a failed send gets a note. */
-    while (run->status == 0 && run->next < run->plan->count && !run_turns_lean(run)) {
+    while (run->status == 0 && run->next < run->plan->count) {
         if (!perform_step(run, &run->plan->steps[run->next]))
             return false;
         if (run->status == 0)

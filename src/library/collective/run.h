@@ -12,17 +12,14 @@
  * of the members the note is a *farewell*, which holds for every later call of the view: some
  * member may have finished this call, and wait in the next.
  *
- * A lean plan fails in all members if one has not learnt of such plans, because its earlier calls
- * have failed. And its balance shows a wrong count, but not whose. In both cases all *fall back*:
- * they make the call again without lean plans. It keeps its number, so that the note of a member
- * with another error ends it.
+ * Members that disagree may choose different plans, and the balance of a lean plan shows a wrong
+ * count, but not whose. In both cases all *fall back*: they make the call again by the plain plans.
+ * It keeps its number, so that the note of a member with another error ends it.
  *
- * A head has no bit left by which members could learn that all have the shortcut. So in the first
- * call that could take it, a *greeting* precedes each message; older libraries drop that as left
- * over. A member greets only until it gets a message without a greeting, so in the end all know. If
- * one has missed that end, the next such call falls back, and the call after it greets again.
- * Members agree on stripes in the same way, by another greeting, which a member of a crowded site
- * does not send. */
+ * Stripes need a core for each member. So in the first call that could have them, a *greeting*
+ * precedes each message, except those of a crowded site. A member greets only until it gets a
+ * message without a greeting, so in the end all know. If one has missed that end, the next such
+ * call falls back, and the call after it greets again. */
 #ifndef COLLECTIVE_RUN_H
 #define COLLECTIVE_RUN_H
 
@@ -39,7 +36,7 @@ enum {
     RUN_FALL_BACK = -1002
 };
 
-enum { RUN_EVERY_CALL = -1, RUN_GREETING = -2, RUN_STRIPES_GREETING = -3 };
+enum { RUN_EVERY_CALL = -1, RUN_GREETING = -2 };
 enum {
     RUN_KIND_LEAN = 1 << 18,
     RUN_KIND_FALLBACK = 1 << 19,
@@ -47,12 +44,8 @@ enum {
     RUN_KIND_STRIPES = 1 << 21
 };
 
-enum run_support { RUN_UNKNOWN, RUN_IN_ALL, RUN_LACKING };
-
-/* A member's knowledge of the others, for one view. */
-struct run_knowledge {
-    enum run_support shortcut, stripes;
-};
+/* A member's knowledge of whether all have a core, for one view. */
+enum run_cores { RUN_UNKNOWN, RUN_IN_ALL, RUN_LACKING };
 
 struct run_head {
     int32_t era;    /* the number of the view */
@@ -103,17 +96,12 @@ struct run {
 int32_t run_count(const struct plan_task *task);
 
 /* Completes a run that has its task, plan and head. */
-void run_prepare(struct run *run, bool falls_back, struct run_knowledge known);
+void run_prepare(struct run *run, bool falls_back, enum run_cores cores);
 /* Returns false if it has to wait for a message: call it again then. A run that fails has not
  * changed |written_last| of its plan. */
 bool run_advance(struct run *run);
-/* True if the run has ended at the probe of its plan, as it then does in all members. They make the
- * call again, by the lean plan and with the same number. */
-bool run_turns_lean(const struct run *run);
-/* True if the run has shown that all members have the lean plans. That holds for the view. */
-bool run_allows_lean(const struct run *run);
-/* Updates |known| after the run. */
-void run_learn(const struct run *run, struct run_knowledge *known);
+/* Updates |cores| after the run. */
+void run_learn(const struct run *run, enum run_cores *cores);
 
 static inline bool run_is_loss(int status)
 {

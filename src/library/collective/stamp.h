@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The stamp of a part tells which call with a root has sent it (client/parts.h). A part of the
- * earliest builds has the stamp 0, and passes for any call. */
+/* The stamp of a part tells which call with a root has sent it (client/parts.h). */
 #ifndef COLLECTIVE_STAMP_H
 #define COLLECTIVE_STAMP_H
 
@@ -16,8 +15,7 @@ enum {
     STAMP_FUNCTION = 7 << STAMP_FUNCTION_SHIFT,
     STAMP_COMBINED = 1 << 6, /* the sender has applied its function */
     STAMP_ASKS = 1 << 7,     /* the sender sees a gap, and waits to hear whether the root does */
-    STAMP_REFUSAL = 1 << 8,  /* no part, but the note of a refused call */
-    STAMP_ROOT_SHIFT = 9     /* the rest is 1 + the instance of the root; 0 in earlier releases */
+    STAMP_ROOT_SHIFT = 8     /* the rest is 1 + the instance of the root */
 };
 
 enum stamp_function { STAMP_NONE, STAMP_OWN, STAMP_MAX, STAMP_MIN, STAMP_SUM, STAMP_PRODUCT };
@@ -38,8 +36,6 @@ static inline bool stamps_agree(unsigned own, unsigned sent)
 {
     const unsigned mine = (own & STAMP_FUNCTION) >> STAMP_FUNCTION_SHIFT;
     const unsigned theirs = (sent & STAMP_FUNCTION) >> STAMP_FUNCTION_SHIFT;
-    if (sent == 0)
-        return true;
     if ((own ^ sent) & STAMP_OPERATION)
         return false;
     return mine == theirs || mine == STAMP_NONE ||

@@ -28,7 +28,6 @@ struct series {
     bool has_gap;
     bool has_shrunk; /* has_shrunk_untold() was true; calls stay in the view until it ends */
     bool is_ordered;
-    int flat_group; /* all_set_flat() */
     int calls;
     int exited;         /* a member that the view lacks, and of which this task must warn; or 0 */
     struct failure end; /* why no call of the view can succeed any more, or 0 */
@@ -148,7 +147,7 @@ static COLD int check_membership(const char *name)
 }
 
 /* A member that exits before it has made a call is in no view, so nobody gets an error for it.
- * Released programs may count on that. The first member of the new view warns for all. */
+ * The first member of the new view warns for all. */
 static COLD int find_exited(const struct series *series)
 {
     const struct circle *circle = &series->circle;
@@ -175,8 +174,8 @@ static COLD int renew_view(struct series *series, struct failure *failure)
         pvmi_group_explain(PvmNoTask, pvm_reason());
         return PvmNoTask;
     }
-    if (status <= 0)
-        return status < 0 ? status : PvmNotImpl;
+    if (status < 0)
+        return status;
     status = adopt_view(series, &view);
     if (status < 0 || series->is_frozen)
         return status;
@@ -279,10 +278,10 @@ static COLD const char *remedy_for_mismatch(const struct call *call, const struc
                "root's counts must be those of the members";
     if (plan_is_uneven(call->operation))
         return "all members must make the same call with the same type and tag, and each must "
-               "expect the counts that the others give; earlier builds of PVM lack this call";
+               "expect the counts that the others give";
     if (series->is_ordered)
         return "all members must make the same call, with the same function, count, type and tag, "
-               "and after pvm_fixorder(), which earlier builds of PVM lack";
+               "and after pvm_fixorder()";
     return "all members must make the same call, with the same function, count, type and tag";
 }
 
@@ -370,9 +369,6 @@ static int attempt_call(const struct call *call, struct series *series)
     struct failure failure = {0};
     const char *reason = NULL;
     const int status = prepare_view(series, &failure);
-    if (status == PvmNotImpl)
-        explain_member(status, 0, call->name, "or its daemon is from an earlier build of PVM",
-                       "this call needs the present build in all members and hosts");
     if (status < 0)
         return status == PvmNoMem ? pvmi_group_abandon() : status;
     const struct call own = call_of_member(call, &series->circle);
@@ -424,25 +420,13 @@ int all_perform(const struct call *call)
     return status;
 }
 
-bool all_set_flat(const char *name, int group)
+bool all_is_ordered(const char *name)
 {
-    lock_list();
-    struct series *series = get_series(name);
-    if (series)
-        series->flat_group = group;
-    unlock_list();
-    return series != NULL;
-}
-
-struct all_choices all_choices(const char *name)
-{
-    struct all_choices choices = {0};
     lock_list();
     const struct series *series = *find_series(name);
-    if (series)
-        choices = (struct all_choices){series->is_ordered, series->flat_group};
+    const bool is_ordered = series && series->is_ordered;
     unlock_list();
-    return choices;
+    return is_ordered;
 }
 
 int all_fix_order(const char *name)

@@ -24,15 +24,7 @@ void all_say_farewell(const char *name);
 void all_note_barrier(const char *name, int count);
 /* As pvm_fixorder() of a member. Returns 0 or an error, which it does not report. */
 int all_fix_order(const char *name);
-/* Notes that the frozen |group| of |name| has the flat tree, or with 0 that it has not. Returns
- * false without memory, which a second call does not need. */
-bool all_set_flat(const char *name, int group);
-
-/* The effect of these two calls on |name| since this task joined. */
-struct all_choices {
-    bool is_ordered;
-    int flat_group;
-};
-struct all_choices all_choices(const char *name);
+/* True after that call, until this task leaves |name|. */
+bool all_is_ordered(const char *name);
 
 #endif

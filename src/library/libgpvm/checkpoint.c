@@ -331,14 +331,11 @@ static void answer_in_other_thread(void)
 
 static int handle_ask(int mid)
 {
-    unsigned words[2], stops = 0, hold = CHECKPOINT_HOLD_NONE;
-    if (pvm_upkuint(words, 2, 1) < 0)
+    unsigned words[4];
+    if (pvm_upkuint(words, ARRAY_LEN(words), 1) < 0)
         return 0;
-    const int auto_error = pvm_setopt(PvmAutoErr, 0);
-    round_stops = pvm_upkuint(&stops, 1, 1) == 0 && stops; /* older savers omit these two */
-    pvm_upkuint(&hold, 1, 1);
-    round_hold = hold;
-    pvm_setopt(PvmAutoErr, auto_error);
+    round_stops = words[2];
+    round_hold = words[3];
     question = checkpoint_number(words);
     if (pthread_equal(member_thread, pthread_self()))
         answer_open_question();

@@ -68,15 +68,14 @@ static COLD int call_off_members(const struct transfer *transfer,
 {
     const struct pvmi_group *group = &participants->group;
     const struct roll_call *call = participants->call;
-    const bool is_hidden = status == PvmNoInst && !(call && call->roll.has_lost);
     const bool may_be_asked = participants->place->size < 0 || (call && call->former);
     for (int i = 0; i < group->count; i++) {
         const int tid = group->tids[i];
         if (!tid || tid == group->self)
             continue;
         if (is_scatter)
-            part_call_off(transfer, tid, status, is_hidden);
-        else if (part_forgo(transfer, tid, is_hidden) && may_be_asked)
+            part_call_off(transfer, tid, status);
+        else if (part_forgo(transfer, tid) && may_be_asked)
             part_send_verdict(transfer, tid, status == PvmNoTask ? 0 : status);
     }
     return status;
@@ -141,13 +140,11 @@ static int act_as_root(const struct transfer *transfer, struct participants *par
     return collect_parts(transfer, &participants->group, request->whole, request->mine);
 }
 
-/* A root of an earlier build gives no verdict, and after an orderly leave it sends nothing. */
 static COLD int follow_root_at_gap(struct transfer transfer,
                                    const struct participants *participants,
                                    const struct request *request)
 {
     const bool has_lost = participants->call && participants->call->roll.has_lost;
-    transfer.is_hidden = !has_lost;
     if (request->is_scatter)
         return part_receive(&transfer, participants->root, request->mine);
     transfer.stamp |= STAMP_ASKS;
@@ -169,9 +166,9 @@ static int play_role(const struct transfer *transfer, struct participants *parti
                          : act_as_root(transfer, participants, request);
     if (error < 0) {
         if (request->is_scatter)
-            part_forgo(transfer, root, false);
+            part_forgo(transfer, root);
         else
-            part_call_off(transfer, root, error, false);
+            part_call_off(transfer, root, error);
         return error;
     }
     if (participants->place->size < 0)
@@ -240,35 +237,18 @@ static int explain_own_error(const struct transfer *transfer, const struct reque
     return status;
 }
 
-/* The call counts as not made, so it takes no part and makes no roll call. */
-static COLD int refuse_call(const struct transfer *transfer, const struct request *request)
-{
-    struct participants participants;
-    const struct pvmi_group *group = &participants.group;
-    if (participants_open(&participants, request->name, request->root) == 0) {
-        const bool is_root = group->self == participants.root;
-        if (!is_root && !request->is_scatter)
-            part_note_refusal(group->id, transfer->tag, participants.root);
-        for (int i = 0; is_root && request->is_scatter && i < group->count; i++) {
-            if (group->tids[i] && group->tids[i] != group->self)
-                part_note_refusal(group->id, transfer->tag, group->tids[i]);
-        }
-    }
-    return explain_own_error(transfer, request, PvmBadParam);
-}
-
 static FLATTEN int exchange_parts(struct transfer transfer, const struct request *request)
 {
     struct participants participants;
     struct roll_call call;
     if (!request->mine || !participants_can_pass(transfer.count, transfer.type))
-        return refuse_call(&transfer, request);
+        return explain_own_error(&transfer, request, PvmBadParam);
     const int error = find_participants(&participants, &call, request, transfer.tag);
     int status = error;
     if (status < 0 && participants_may_wait(status))
         status = find_participants_again(&participants, &call, request, transfer.tag);
     if (status == PvmBadParam)
-        return refuse_call(&transfer, request);
+        return explain_own_error(&transfer, request, PvmBadParam);
     if (status < 0)
         return error;
     struct surroundings around = {0};

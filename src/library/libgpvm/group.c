@@ -13,6 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+PVMI_REQUIRE_PROTOCOL;
+
 enum { BROADCAST_ON_STACK = 64 };
 
 /* There is no group server. Tools of the original ask for its tid, and set how long they wait for
@@ -27,7 +29,7 @@ int gs_getgstid(void)
 
 int pvm_joingroup(char *group)
 {
-    return pvmi_group_join_viewing(group);
+    return pvmi_group_join(group);
 }
 
 int pvm_lvgroup(char *group)
@@ -45,6 +47,11 @@ int pvm_barrier(char *group, int count)
     if (status == 0)
         all_note_barrier(group, count);
     return status;
+}
+
+int pvm_freezegroup(char *group, int count)
+{
+    return pvmi_group_gate(group, PVMI_FREEZE, count);
 }
 
 int pvm_gsize(char *name)

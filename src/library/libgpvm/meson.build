@@ -3,7 +3,7 @@ libgpvm_symbols = meson.project_source_root() / 'tests/abi/libgpvm3.symbols'
 libgpvm3_map = custom_target('libgpvm3.map', output: 'libgpvm3.map', input: libgpvm_symbols,
                              capture: true, command: ['awk', exports_script, '@INPUT@'])
 libgpvm_sources = collective_sources + team_sources + files(
-  'all.c', 'checkpoint.c', 'commit_files.c', 'counts.c', 'freeze.c', 'gather.c', 'group.c',
+  'all.c', 'checkpoint.c', 'commit_files.c', 'counts.c', 'gather.c', 'group.c',
   'items.c', 'longs.c', 'participants.c', 'part.c', 'planned.c', 'reduce.c', 'refusal.c',
   'all_calls.c', 'digest.c', 'open_tree.c', 'split.c', 'team.c', 'traced.c')
 # Loops over whole parts: worth the vector code that -O3 makes of them.

@@ -91,7 +91,7 @@ static struct label take_part(const struct climb *climb, int tid)
     struct label label = {0};
     transfer.label = &label;
     if (status_of(climb) < 0)
-        part_forgo(&transfer, tid, false);
+        part_forgo(&transfer, tid);
     else if (part_take(&transfer, tid, climb->other) == 0)
         record_error(climb, part_combine(&transfer, climb->function, climb->sum, climb->other), 0);
     return label;
@@ -245,7 +245,7 @@ int open_tree_reduce(const struct reduction *reduction)
         return status_of(&climb);
     explain_member(PvmMismatch, climb.transfer.failure->tid, reduction->name,
                    "has followed another tree than the root",
-                   "all members need PVM 4.3.0 and PVM_REDUCE=tree, and must pass a barrier after "
+                   "all members need PVM_REDUCE=tree, and must pass a barrier after "
                    "a member has joined or gone");
     return PvmMismatch;
 }

@@ -11,13 +11,12 @@
 
 #include "pvm3.h"
 
-#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert((int)STAMP_VERDICT == (int)PVMI_VERDICT && (int)STAMP_REFUSAL == (int)PVMI_REFUSAL &&
+_Static_assert((int)STAMP_VERDICT == (int)PVMI_VERDICT &&
                    (int)STAMP_ROOT_SHIFT == (int)PVMI_ROOT_SHIFT,
                "libpvm3 knows these bits of a stamp");
 
@@ -39,9 +38,9 @@ static struct pvmi_part address_part(const struct transfer *transfer, int tid, u
 
 /* Packs the head and the |culprit|, and sends them. */
 static int send_note(const struct transfer *transfer, const struct pvmi_part *part, int status,
-                     int culprit, bool is_hidden)
+                     int culprit)
 {
-    int note[] = {transfer->group | (is_hidden ? INT_MIN : 0), status, culprit};
+    int note[] = {transfer->group, status, culprit};
     buffers_save(transfer->around);
     int failed = pvm_initsend(PvmDataDefault);
     if (failed >= 0)
@@ -51,38 +50,27 @@ static int send_note(const struct transfer *transfer, const struct pvmi_part *pa
 
 /* Sends an error in place of a part. If two attempts fail, the partner would take this task's next
  * part for the missing one, so the task sends no parts any more. */
-static COLD int send_error(const struct transfer *transfer, int tid, int status, int culprit,
-                           bool is_hidden)
+static COLD int send_error(const struct transfer *transfer, int tid, int status, int culprit)
 {
     const struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
     if (transfer->tag < 0)
         return PvmBadParam;
-    int sent = send_note(transfer, &part, status, culprit, is_hidden);
-    if (sent < 0 && (sent = send_note(transfer, &part, status, culprit, is_hidden)) < 0)
+    int sent = send_note(transfer, &part, status, culprit);
+    if (sent < 0 && (sent = send_note(transfer, &part, status, culprit)) < 0)
         pvmi_part_break();
     return sent;
 }
 
-COLD void part_call_off(const struct transfer *transfer, int tid, int status, bool is_hidden)
+COLD void part_call_off(const struct transfer *transfer, int tid, int status)
 {
-    send_error(transfer, tid, status, status == PvmNoInst ? transfer->failure->tid : pvm_mytid(),
-               is_hidden);
-}
-
-COLD void part_note_refusal(int group, int tag, int tid)
-{
-    struct surroundings around = {0};
-    const struct transfer transfer = {
-        .group = group, .tag = tag, .stamp = STAMP_REFUSAL, .around = &around};
-    part_call_off(&transfer, tid, PvmBadParam, true);
-    buffers_restore(&around);
+    send_error(transfer, tid, status, status == PvmNoInst ? transfer->failure->tid : pvm_mytid());
 }
 
 /* Follows a part that could not be sent. */
 static COLD int send_error_instead(const struct transfer *transfer, int tid, int status)
 {
     if (status != PvmSysErr)
-        part_call_off(transfer, tid, status, false);
+        part_call_off(transfer, tid, status);
     return status;
 }
 
@@ -93,7 +81,7 @@ static int fill_head(const struct transfer *transfer, int head[HEAD_INTS_MAX])
 {
     const struct label *label = transfer->label;
     int length = 0;
-    head[length++] = transfer->group | (transfer->is_hidden ? INT_MIN : 0);
+    head[length++] = transfer->group;
     if (label) {
         head[length++] = PvmMismatch;
         head[length++] = pvm_mytid();
@@ -107,7 +95,7 @@ static int fill_head(const struct transfer *transfer, int head[HEAD_INTS_MAX])
 NOINLINE int part_send(const struct transfer *transfer, int tid, int status, void *items)
 {
     if (status != 0)
-        return send_error(transfer, tid, status, transfer->failure->tid, false);
+        return send_error(transfer, tid, status, transfer->failure->tid);
     const struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
     int head[HEAD_INTS_MAX]; /* it may stay in place until the send */
     buffers_save(transfer->around);
@@ -126,7 +114,7 @@ NOINLINE int part_send(const struct transfer *transfer, int tid, int status, voi
 COLD void part_send_verdict(const struct transfer *transfer, int tid, int status)
 {
     const struct pvmi_part verdict = address_part(transfer, tid, STAMP_VERDICT);
-    send_note(transfer, &verdict, status, transfer->failure->tid, true);
+    send_note(transfer, &verdict, status, transfer->failure->tid);
 }
 
 COLD int part_await_verdict(const struct transfer *transfer, int tid, int otherwise)
@@ -134,9 +122,9 @@ COLD int part_await_verdict(const struct transfer *transfer, int tid, int otherw
     struct pvmi_part verdict = address_part(transfer, tid, STAMP_VERDICT);
     int note[3];
     buffers_save(transfer->around);
-    const int mid = pvmi_part_recv(&verdict, NULL, true);
+    const int mid = pvmi_part_recv(&verdict);
     if (mid <= 0)
-        pvmi_part_forgo(&verdict, true);
+        pvmi_part_forgo(&verdict);
     if (mid <= 0 || pvmi_group_unpack(note, ARRAY_LEN(note), PVM_INT) < 0)
         return mid == PvmSysErr ? mid : otherwise;
     return blame_member(transfer, note[2], note[1]);
@@ -144,18 +132,18 @@ COLD int part_await_verdict(const struct transfer *transfer, int tid, int otherw
 
 /* ---- receiving ---- */
 
-COLD bool part_forgo(const struct transfer *transfer, int tid, bool is_hidden)
+COLD bool part_forgo(const struct transfer *transfer, int tid)
 {
     struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
-    return transfer->tag >= 0 && (!pvmi_part_forgo(&part, is_hidden) || part.stamp & STAMP_ASKS);
+    return transfer->tag >= 0 && (!pvmi_part_forgo(&part) || part.stamp & STAMP_ASKS);
 }
 
-/* Follows a receive that has ended with |status|, an error or 0, and without its part. */
+/* Follows a receive that has ended with the error |status|, and without its part. */
 static COLD int go_without_part(const struct transfer *transfer, int tid, int status)
 {
     if (status != PvmNoTask && status != PvmHostFail)
-        part_forgo(transfer, tid, status == 0);
-    return status < 0 ? status : PvmNoInst;
+        part_forgo(transfer, tid);
+    return status;
 }
 
 /* For a part whose |stamp| differs from the call's. Answers its question, if it has one. Returns 0
@@ -234,12 +222,6 @@ static COLD int unpack_other_type(const struct transfer *transfer, int tid, void
     return status;
 }
 
-/* The release that counts refused calls sends their notes without STAMP_REFUSAL. */
-static bool is_refusal(const int head[2])
-{
-    return head[0] < 0 && head[1] == PvmBadParam;
-}
-
 /* Reads what follows the error |status|. Returns that error, or the mark of a part with a label. */
 static int unpack_error(const struct transfer *transfer, int status)
 {
@@ -253,17 +235,14 @@ static int unpack_error(const struct transfer *transfer, int status)
 
 NOINLINE int part_receive(const struct transfer *transfer, int tid, void *items)
 {
-    struct pvmi_part part;
+    struct pvmi_part part = address_part(transfer, tid, transfer->stamp);
     int head[2];
     buffers_save(transfer->around);
-    do {
-        part = address_part(transfer, tid, transfer->stamp);
-        const int mid = pvmi_part_recv(&part, NULL, transfer->is_hidden);
-        if (mid <= 0)
-            return go_without_part(transfer, tid, mid);
-        if (pvmi_group_unpack(head, 2, PVM_INT) < 0)
-            return PvmBadMsg;
-    } while (is_refusal(head));
+    const int mid = pvmi_part_recv(&part);
+    if (mid < 0)
+        return go_without_part(transfer, tid, mid);
+    if (pvmi_group_unpack(head, 2, PVM_INT) < 0)
+        return PvmBadMsg;
     if (head[1] < 0 && (head[1] = unpack_error(transfer, head[1])) < 0)
         return head[1];
     if (head[1] == 0 && transfer->label && transfer->label->collector)
@@ -327,8 +306,7 @@ static int take_items(const struct transfer *transfer, int tid, void *items)
     const size_t room = sizeof(few.head) + transfer->bytes;
     unsigned stamp = transfer->stamp;
     const int length = are_few(transfer)
-                           ? pvmi_part_take_for_root(tid, transfer->tag, transfer->group, &few,
-                                                     room, &stamp)
+                           ? pvmi_part_take(tid, transfer->tag, transfer->group, &few, room, &stamp)
                            : 0;
     if (length == 0)
         return part_receive(transfer, tid, items);

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sends and receives the part of one member in an operation with a root (API-76, API-77), in the
- * form of every release. A part is an ordinary message with the program's tag in the context of
- * groups. It begins with the group's id and a status. A negative status is an error, and is
- * followed by the tid that caused it. A positive status marks the type of the items (part_mark()).
- * The earliest builds send neither tid nor mark, and ignore both.
+/* Sends and receives the part of one member in an operation with a root (API-76, API-77). A part
+ * is an ordinary message with the program's tag in the context of groups. It begins with the
+ * group's id and a status. A negative status is an error, and is followed by the tid that caused
+ * it. A positive status marks the type of the items (part_mark()).
  *
  * A call deals with each partner exactly once, whatever fails: it sends its part or its error, and
  * it takes or forgoes theirs. So nobody is left waiting, and calls never mix (client/parts.h). A
- * call that is refused for its arguments counts as not made, as in PVM 3.4.
- *
- * Builds without stamps send and take nothing if an orderly leave has made a gap. The messages of
- * such a call are *hidden* from those builds by the sign of the group's id: they drop a hidden
- * message as stale. */
+ * call that is refused for its arguments counts as not made, as in PVM 3.4. */
 #ifndef LIBGPVM_PART_H
 #define LIBGPVM_PART_H
 
@@ -44,8 +39,7 @@ struct transfer {
     int count;
     int type;
     unsigned stamp;
-    bool is_hidden; /* for part_send() and part_receive(): an earlier build may not count it */
-    size_t bytes;   /* of the items */
+    size_t bytes; /* of the items */
     struct surroundings *around;
     struct failure *failure;
     operator_f combine;  /* one that may get any range of the items, or NULL */
@@ -71,14 +65,10 @@ int part_take(const struct transfer *transfer, int tid, void *items);
 int part_combine(const struct transfer *transfer, operator_f function, void *x, void *y);
 
 /* Sends the |status| of a failed call in place of a part. */
-void part_call_off(const struct transfer *transfer, int tid, int status, bool is_hidden);
+void part_call_off(const struct transfer *transfer, int tid, int status);
 /* Drops the part of |tid| for a failed call, without waiting for it. Returns false if |tid| has
  * ended its call, and so waits for no verdict. */
-bool part_forgo(const struct transfer *transfer, int tid, bool is_hidden);
-
-/* One earlier release counts a refused call, and its member |tid| would drop this task's next part
- * if this note did not come first. Members of all other releases drop the note. */
-void part_note_refusal(int group, int tag, int tid);
+bool part_forgo(const struct transfer *transfer, int tid);
 
 /* Only the root of a gather knows whether a member that has gone has given its part. So a member
  * that sees a gap sends its part with STAMP_ASKS, and waits for a *verdict*: 0 if the root takes

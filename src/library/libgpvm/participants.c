@@ -31,9 +31,7 @@ static NOINLINE void renew_place(struct place *place, const struct pvmi_group *g
                                  const char *name)
 {
     find_place(place, group, version);
-    const struct all_choices choices = all_choices(name);
-    place->is_ordered = choices.is_ordered;
-    place->is_flat = choices.flat_group == group->id;
+    place->is_ordered = all_is_ordered(name);
 }
 
 /* The places of other threads need no reset: a task with several threads gets a new version of the

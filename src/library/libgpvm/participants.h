@@ -8,7 +8,7 @@
 #include "libgpvm/part.h"
 #include "libpvm/private.h"
 
-enum { TREE_FAN = 16, CHILDREN_MAX = 2 * TREE_FAN };
+enum { CHILDREN_MAX = 32 };
 
 /* This task's place in the last group that the thread used. Finding it takes a walk over all
  * members, so without this cache n members would take n * n steps for each operation. */
@@ -16,7 +16,6 @@ struct place {
     int version; /* of the members */
     bool is_member;
     bool is_ordered;     /* by pvm_fixorder() */
-    bool is_flat;        /* the tree of the frozen group has no limit of width: freeze.c */
     bool has_sites;      /* more than one */
     bool may_be_crowded; /* all members share a site, which may have fewer processors */
     bool has_dealt;      /* participants_will_deal() is done */

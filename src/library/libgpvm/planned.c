@@ -188,7 +188,7 @@ static NOINLINE int receive_packed(struct port *port, int tid, struct run_head *
     *head = (struct run_head){0};
     const int mid = place && bytes >= FAR_BYTES_MIN && pvmi_group_is_alike(tid)
                         ? pvmi_group_recv_into(tid, port->tag, sizeof(*head), place, bytes)
-                        : pvmi_group_recv(tid, port->tag, NULL);
+                        : pvmi_group_recv(tid, port->tag);
     if (mid > 0 && items_unpack(head, HEAD_INTS, PVM_INT) < 0)
         items_unpack(head, 1, PVM_INT);
     return MIN_OF(mid, 1);
@@ -296,12 +296,10 @@ static void copy_part(const struct memory *memory, char *to, const char *from)
 }
 
 /* Gives |run| its buffers, and copies the caller's part so that an error can restore it. Items that
- * only the last step writes need no copy, except in a makeshift run, which may be undone after a
- * success. Returns false without memory. */
-static bool provide_memory(struct memory *memory, struct run *run, const struct call *call,
-                           bool is_makeshift)
+ * only the last step writes need no copy. Returns false without memory. */
+static bool provide_memory(struct memory *memory, struct run *run, const struct call *call)
 {
-    const struct plan_range safe = is_makeshift ? (struct plan_range){0} : run->plan->written_last;
+    const struct plan_range safe = run->plan->written_last;
     find_part_at_risk(memory, run, call);
     memory->safe_first = safe.first * run->item_bytes;
     memory->safe_end = (safe.first + safe.count) * run->item_bytes;
@@ -353,37 +351,30 @@ static void open_port(struct port *port, const struct call *call, const struct c
 
 static struct plan_task task_of(const struct call *call, const struct circle *circle)
 {
-    return (struct plan_task){
-        .operation = call->operation,
-        .line = &circle->line,
-        .position = circle->position,
-        .count = (size_t)call->count,
-        .item_bytes = items_size(longs_planned_type(call->type)),
-        .is_whole = !wide_operator_number(call->function),
-        .may_be_lean = circle->may_be_lean && !circle->falls_back,
-        .may_shortcut = circle->known.shortcut == RUN_IN_ALL && !circle->falls_back,
-        .has_cores = circle->known.stripes == RUN_IN_ALL && !circle->falls_back,
-        .root = call->root,
-        .counts = call->counts,
-        .data_counts = call->data_counts};
+    return (struct plan_task){.operation = call->operation,
+                              .line = &circle->line,
+                              .position = circle->position,
+                              .count = (size_t)call->count,
+                              .item_bytes = items_size(longs_planned_type(call->type)),
+                              .is_whole = !wide_operator_number(call->function),
+                              .may_be_lean = !circle->falls_back,
+                              .may_shortcut = !circle->falls_back,
+                              .has_cores = circle->cores == RUN_IN_ALL && !circle->falls_back,
+                              .root = call->root,
+                              .counts = call->counts,
+                              .data_counts = call->data_counts};
 }
 
-/* Makes an allreduce ordered and closing where that matters (collective/plan.h). Returns true if a
- * member may be of an earlier build, which knows neither. The run is then a *makeshift* by the old
- * plan, and is repeated if its messages show that all members are new. */
-static bool refine_allreduce(struct plan_task *task, const struct call *call,
+/* Makes an allreduce ordered and closing where that matters (collective/plan.h). */
+static void refine_allreduce(struct plan_task *task, const struct call *call,
                              const struct circle *circle)
 {
     const bool rounds = (call->function == PvmSum || call->function == PvmProduct) &&
                         call->type >= PVM_FLOAT && call->type <= PVM_DCPLX;
-    const bool is_ordered = (rounds || task->is_whole) &&
-                            (circle->is_ordered ||
-                             plan_can_order_freely(task->line, task->count * task->item_bytes));
-    if (!circle->are_all_new && !circle->is_ordered)
-        return is_ordered || task->is_whole;
-    task->is_ordered = is_ordered;
+    task->is_ordered = (rounds || task->is_whole) &&
+                       (circle->is_ordered ||
+                        plan_can_order_freely(task->line, task->count * task->item_bytes));
     task->closes = task->is_whole;
-    return false;
 }
 
 static int32_t kind_of(const struct call *call, const struct plan_task *task)
@@ -408,15 +399,12 @@ static bool fails_in_all(int status)
            status == PvmMismatch || status == PvmBadParam || status == PvmNoInst;
 }
 
-/* Only a run with a result has heard of all members, so any error clears |are_all_new|. */
-static void record_outcome(struct circle *circle, const struct run *run, bool is_final)
+static void record_outcome(struct circle *circle, const struct run *run)
 {
     const int status = run->status;
-    circle->are_all_new = status == 0 && run->word != 0;
-    circle->may_be_lean |= run_allows_lean(run);
-    run_learn(run, &circle->known);
-    circle->falls_back = !is_final && (circle->falls_back || status == RUN_FALL_BACK);
-    if (status == 0 && is_final)
+    run_learn(run, &circle->cores);
+    circle->falls_back = status == RUN_FALL_BACK;
+    if (status == 0)
         history_succeeded(circle->history, run->head.era, run->head.call, run->word);
     else if (status < 0 && !fails_in_all(status))
         history_failed(circle->history, signature_of(run));
@@ -427,8 +415,8 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
                      struct failure *failure)
 {
     struct plan_task task = task_of(call, circle);
-    const bool is_makeshift = call->operation == PLAN_ALLREDUCE &&
-                              refine_allreduce(&task, call, circle);
+    if (call->operation == PLAN_ALLREDUCE)
+        refine_allreduce(&task, call, circle);
     const bool has_plan = failure->status == 0;
     struct port port;
     struct memory memory;
@@ -445,20 +433,18 @@ static bool run_once(const struct call *call, struct circle *circle, int era, in
         .culprit = failure->tid};
     run.word = history_word(circle->history, signature_of(&run));
     memory.block = NULL;
-    if (has_plan &&
-        !(circle_plan(circle, &task) && provide_memory(&memory, &run, call, is_makeshift)))
+    if (has_plan && !(circle_plan(circle, &task) && provide_memory(&memory, &run, call)))
         run.status = PvmNoMem;
-    if (run.status == 0 && circle->plan.has_stripes && circle->known.stripes == RUN_UNKNOWN &&
+    if (run.status == 0 && circle->plan.has_stripes && circle->cores == RUN_UNKNOWN &&
         is_site_crowded(circle))
-        circle->known.stripes = RUN_LACKING;
-    run_prepare(&run, circle->falls_back, circle->known);
+        circle->cores = RUN_LACKING;
+    run_prepare(&run, circle->falls_back, circle->cores);
     run_advance(&run);
     port_reclaim(&port);
-    const bool is_outdated = run.status == 0 && is_makeshift && run.word != 0;
-    const bool is_final = !is_outdated && !run_turns_lean(&run) && run.status != RUN_FALL_BACK;
-    release_memory(&memory, run.status < 0 || !is_final);
+    const bool is_final = run.status != RUN_FALL_BACK;
+    release_memory(&memory, run.status < 0);
     buffers_restore(&port.around);
-    record_outcome(circle, &run, is_final);
+    record_outcome(circle, &run);
     if (is_final)
         *failure = (struct failure){.status = run.status, .tid = run.culprit};
     return is_final;

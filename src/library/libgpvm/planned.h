@@ -38,11 +38,9 @@ struct circle {
     struct line line;
     int position; /* of this task */
     struct history *history;
-    bool is_ordered;  /* the program has called pvm_fixorder() */
-    bool are_all_new; /* the last call has shown that no member is of an earlier build */
-    bool may_be_lean; /* as in struct plan_task */
-    bool falls_back;  /* the present call does (collective/run.h) */
-    struct run_knowledge known;
+    bool is_ordered; /* the program has called pvm_fixorder() */
+    bool falls_back; /* the present call does (collective/run.h) */
+    enum run_cores cores;
     /* The last plan, since a solver repeats its call. Without it, a step of
      * `bench/run build --only sum@host` takes 1.14 times as long. */
     struct plan_task planned; /* without a line if there is none */

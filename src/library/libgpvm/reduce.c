@@ -2,7 +2,7 @@
 /* pvm_reduce() (API-76). Each member takes the parts of its children, combines them into its own,
  * and gives the result to its parent. In an open group all members are children of the root. A
  * frozen group has the tree of PVM 3.4: a leader on each host takes the parts of that host, and the
- * root takes those of the leaders. Beside an older library both steps have the width TREE_FAN.
+ * root takes those of the leaders.
  * libgpvm/open_tree.h gives that tree to an open group on request.
  *
  * The tree depends on the members and the root alone, never on the length of the parts or on time.
@@ -78,17 +78,15 @@ struct branch {
     int few[3 * FEW]; /* storage for small groups */
 };
 
-/* Adds this task's parent and children in the tree over |line|, whose root is line[0]. */
+/* Adds this task's parent or children in |line|, where the first is the parent of all others. */
 static void add_family(struct branch *branch, const struct participants *participants,
                        const int *line, int count)
 {
-    const int fan = has_tree(participants) && !participants->place->is_flat ? TREE_FAN : count;
-    int at = 0;
-    while (line[at] != participants->group.self)
-        at++;
-    if (at > 0)
-        branch->parent = line[(at - 1) / fan];
-    for (int child = fan * at + 1; child <= fan * (at + 1) && child < count; child++)
+    if (line[0] != participants->group.self) {
+        branch->parent = line[0];
+        return;
+    }
+    for (int child = 1; child < count; child++)
         branch->children[branch->child_count++] = line[child];
 }
 
@@ -155,9 +153,9 @@ static COLD int call_off_branch(const struct transfer *transfer,
         return status;
     }
     if (branch.parent)
-        part_call_off(transfer, branch.parent, status, false);
+        part_call_off(transfer, branch.parent, status);
     for (int i = 0; i < branch.child_count; i++)
-        part_forgo(transfer, branch.children[i], false);
+        part_forgo(transfer, branch.children[i]);
     drop_branch(&branch);
     return status;
 }
@@ -219,16 +217,6 @@ static int reduce_along_branch(const struct transfer *transfer, const struct bra
     return status;
 }
 
-/* Precedes a part for |parent|, which meets the same errors. In a deeper tree that task may not be
- * a child of the root. */
-static void report_by(const struct participants *participants, int parent)
-{
-    if (participants->place->is_flat || participants->group.count <= TREE_FAN + 1)
-        pvmi_group_report_by(parent, participants->root);
-    else
-        pvmi_group_report();
-}
-
 static int reduce_in_tree(const struct transfer *transfer, const struct participants *participants,
                           operator_f function, void *data)
 {
@@ -237,28 +225,25 @@ static int reduce_in_tree(const struct transfer *transfer, const struct particip
     if (status < 0)
         return call_off_branch(transfer, participants, status);
     if (branch.parent && branch.parent != participants->root)
-        report_by(participants, branch.parent);
+        pvmi_group_report_by(branch.parent, participants->root);
     status = reduce_along_branch(transfer, &branch, function, data);
     drop_branch(&branch);
     return status;
 }
 
 /* For a task whose longs have 32 bits. On the way it combines in 64 bits, or it would wrap a sum
- * that the root's longs can hold. It does so only if the group has a view, because libraries
- * without views cannot read a wide part. */
+ * that the root's longs can hold. */
 static COLD int reduce_narrow_longs(const struct transfer *transfer,
-                                    const struct participants *participants, const char *name,
-                                    operator_f function, void *data)
+                                    const struct participants *participants, operator_f function,
+                                    void *data)
 {
-    struct pvmi_view view;
     struct branch branch;
     if (participants->group.self == participants->root || !wide_operator_number(function) ||
         find_branch(&branch, participants) < 0)
         return reduce_in_tree(transfer, participants, function, data);
     drop_branch(&branch);
     const size_t count = (size_t)transfer->count;
-    const bool widens = branch.child_count > 0 && pvmi_group_view(name, &view) > 0;
-    int64_t *items = widens ? calloc(count, sizeof(*items)) : NULL;
+    int64_t *items = branch.child_count > 0 ? calloc(count, sizeof(*items)) : NULL;
     if (!items)
         return reduce_in_tree(transfer, participants, function, data);
     struct transfer wide = *transfer;
@@ -313,8 +298,7 @@ static int reduce_parts(const struct transfer *transfer, const struct participan
         open_tree_advise(participants, transfer->bytes);
     }
     if (longs_are_narrow(transfer->type))
-        return reduce_narrow_longs(transfer, participants, request->name, request->function,
-                                   request->data);
+        return reduce_narrow_longs(transfer, participants, request->function, request->data);
     return reduce_in_tree(transfer, participants, request->function, request->data);
 }
 
@@ -364,20 +348,6 @@ static COLD int report_error(const struct request *request, int status)
     return lpvmerr("pvm_reduce", status);
 }
 
-/* The call counts as not made, so it takes no part and makes no roll call. */
-static COLD int refuse_call(const struct request *request)
-{
-    struct participants participants;
-    struct branch branch;
-    if (participants_open(&participants, request->name, request->root) == 0 &&
-        find_branch(&branch, &participants) == 0) {
-        if (branch.parent)
-            part_note_refusal(participants.group.id, request->tag, branch.parent);
-        drop_branch(&branch);
-    }
-    return report_error(request, PvmBadParam);
-}
-
 FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), void *data, int count,
                        int type, int tag, char *group, int root)
 {
@@ -385,7 +355,7 @@ FLATTEN int pvm_reduce(void (*function)(int *, void *, void *, int *, int *), vo
     struct roll_call roll;
     const struct request request = {function, data, count, type, tag, group, root};
     if (!data || !participants_can_pass(count, type))
-        return refuse_call(&request);
+        return report_error(&request, PvmBadParam); /* the call counts as not made */
     int status = participants_open(&participants, group, root);
     if (status == 0 && participants.place->may_be_crowded)
         participants.place->may_be_crowded = pvmi_group_expect(participants.group.count);

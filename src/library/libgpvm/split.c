@@ -106,9 +106,6 @@ static void explain_refusal(const struct split *split, int status)
                        "call pvm_lvgroup() first, or choose another name");
     else if (status == PvmNoTask)
         explain_member(status, 0, split->group, "was lost or has left", "no group was formed");
-    else if (status == PvmBadVersion)
-        pvmi_group_explain(status, "pvm_split() needs PVM 4.3.0 on all hosts; update the older "
-                                   "hosts in `pvm conf`, then delete and add them");
     else if (status == PvmBadParam)
         pvmi_group_explain(status, "the name of the new groups is too long");
 }

@@ -6,7 +6,6 @@
 
 #include "base/hints.h"
 #include "libpvm/common/conn.h"
-#include "libpvm/common/moment.h"
 #include "libpvm/common/state.h"
 #include "libpvm/memory/attach.h"
 #include "libpvm/memory/barrier.h"
@@ -50,10 +49,8 @@ static int take_control_frame(struct client *client, const struct frame *frame)
         status = barrier_control(&message, task_conn.xport);
     if (status == 0)
         status = client_input(client, frame);
-    if (status == 0 && message.type == TM_ENROLLED && message.tm_enrolled.status >= 0) {
-        moment_start(message.tm_enrolled.version);
+    if (status == 0 && message.type == TM_ENROLLED && message.tm_enrolled.status >= 0)
         pairs_enrolled(message.tm_enrolled.share_index);
-    }
     if (status == 0 && message.type == TM_FORGET)
         pairs_flush(); /* the next poll reports a lost daemon */
     arena_fini(&arena);

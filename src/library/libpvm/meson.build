@@ -7,7 +7,7 @@ libpvm_sources = files('control.c', 'daemon_route.c', 'handler.c', 'output.c', '
   'api/api_packet.c',
   'api/api_service.c', 'api/api_team.c',
   'api/environment.c', 'api/error.c', 'api/halt_other.c', 'api/helpers.c', 'api/hold.c',
-  'api/start.c', 'api/traced.c', 'common/clock.c', 'common/moment.c',
+  'api/start.c', 'api/traced.c', 'common/clock.c',
   'common/conn.c', 'common/data.c',
   'common/find.c', 'common/latch.c', 'common/lock.c', 'common/quota.c', 'common/row.c',
   'common/list_memory.c', 'common/scm.c',
@@ -87,12 +87,6 @@ if have_fabric
                            c_args: os_args, dependencies: [base_dep, libfabric_dep],
                            gnu_symbol_visibility: 'hidden', kwargs: module_options)
 endif
-# Programs that were linked with the archive of 0.1.0 look for them beside the libraries. That
-# release had no packages.
-foreach module : get_option('installed_by') == '' ? modules : []
-  name = 'lib@0@.so'.format(module.name())
-  install_symlink(name, install_dir: get_option('libdir'), pointing_to: 'pvm3' / name)
-endforeach
 install_headers('../../../include/pvm3.h', '../../../include/fpvm3.h',
                 '../../../include/pvmproto.h',
                 '../../../include/pvmtev.h', '../../../include/pvmall.h',

@@ -10,8 +10,7 @@
  *    is coming.
  *    - A message in a ring is there when its send returns.
  *    - A multicast appears in all its rings at one moment, so nobody waits for a sender that is
- *      stopped half way. The daemon, and a library before 4.3.0, promise it to all receivers before
- *      the first gets it.
+ *      stopped half way. The daemon promises it to all receivers before the first gets it.
  *    - The daemon announces in a task's inbox what it has for that task's socket.
  *    - A task that has sent through the daemon "settles" before it takes another way: it waits
  *      until the daemon has read those messages.
@@ -21,8 +20,7 @@
  *    message from another host it waits only as client/hold.h says.
  *
  * A receive from a named sender pays for neither, unless handlers or other polls take part in it
- * (client/hold.h). Libraries and daemons before 4.1.0 promise, announce and settle nothing, and
- * nobody waits for them. Callers hold the library lock. The calls may wait and run handlers. */
+ * (client/hold.h). Callers hold the library lock. The calls may wait and run handlers. */
 #ifndef LIBPVM_ORDER_H
 #define LIBPVM_ORDER_H
 

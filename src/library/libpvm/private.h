@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The exports of libpvm3 for this project's own libraries and programs alone, except tracing
  * (trace/trace.h). Like the public calls, these take the lock, may block and return PVM error
- * codes. Released programs use them, so they stay. This header needs no other one of the tree. */
+ * codes. They may change with the protocol. This header needs no other one of the tree. */
 #ifndef LIBPVM_PRIVATE_H
 #define LIBPVM_PRIVATE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
+/* A library or module that is installed apart from libpvm3.so has this line in one of its files.
+ * The loader then refuses it beside a libpvm3.so with another protocol, whose calls may differ.
+ * Public calls need no such line, so programs run with any release. */
+#define PVMI_REQUIRE_PROTOCOL                                                                      \
+    [[gnu::used]] static const char *const required_protocol = &pvmi_protocol_15
 extern const char pvmi_protocol_15;
 
 struct timeval;
@@ -49,8 +54,6 @@ struct pvmi_program {
     uint64_t stamp;
     const char *text; /* a warning, or the cause of an error; or "" */
 };
-/* True if the daemon knows pvmi_program(). */
-int pvmi_has_programs(void);
 /* Without a description in |program|, it has the user's |file| described, and a copy kept. With
  * one, it provides that program of the host of the task |origin|; |file| is this host's own or "".
  * |variables| are those of its processes. Returns 0 or an error. The result in |program| is valid
@@ -136,20 +139,15 @@ int pvmi_group_members(const char *name, struct pvmi_group *group);
 /* The same for all groups. Returns their number or an error. */
 int pvmi_groups(struct pvmi_group **groups);
 
-/* A *view* is a list of members that all of them hold under one number. All of them have joined by
- * pvmi_group_join_viewing(), and so know the algorithms that need a view. With a member or a daemon
- * of an earlier build, the three calls below return 0 in all members: use the roll call then.
+/* A *view* is a list of members that all of them hold under one number.
  *
  * Members learn of a join or a leave at different times, so no operation may choose its algorithm
- * by that. There are three safe ways:
+ * by that. There are two safe ways:
  *
  * 1. A frozen group has a view from a pvm_freezegroup() or pvmi_group_agree() of all members on. It
  *    stays current until the task itself leaves. Use pvmi_group_view().
  *
- * 2. An operation of an open group that a member may end before all have begun it may use
- *    pvmi_group_try(), which costs a barrier. Only earlier group libraries do, in pvm_reduce().
- *
- * 3. An operation of an open group that nobody ends before all have begun it (allreduce and its
+ * 2. An operation of an open group that nobody ends before all have begun it (allreduce and its
  *    kin) uses pvmi_group_view(), which costs no packet, and without a view pvmi_group_agree().
  *    Only that call and the task's own leave or freeze replace the view, so all members still hold
  *    the same one after a change. A member that finds a newcomer, or leaves, gives its part as
@@ -165,27 +163,15 @@ struct pvmi_view {
     int is_current;          /* no join or leave had returned since, when the call began */
 };
 
-/* As pvmi_group_join(), for a group library that follows these rules. */
-int pvmi_group_join_viewing(const char *name);
 /* Returns the length of the name if the |size| bytes at |text| are that of a group of this task,
  * with blanks behind it, else 0. It reads no byte behind the first that differs. */
 size_t pvmi_group_spelt(const char *text, size_t size);
 /* Gets the view that this task holds, and waits for no member. Returns 1, 0 or an error. */
 int pvmi_group_view(const char *name, struct pvmi_view *view);
 /* Waits until all members have called it, whoever joins or leaves meanwhile. All then hold a new
- * view of just these. It takes a command of the log. Returns 1, 0 or an error: PvmNoGroup if a
+ * view of just these. It takes a command of the log. Returns 1 or an error: PvmNoGroup if a
  * member of a frozen group has gone. */
 int pvmi_group_agree(const char *name, struct pvmi_view *view);
-/* All members call it at the start of the same operations. Either it returns 1 in all, with a view
- * for this operation alone: all members have begun it, and only a loss can disturb it. Or it
- * returns 0 in all. That is so at first, after a change of the members, if they differ in the
- * |kind| of their calls, and if a member is a second late, so that no program hangs whose root
- * waits for a giver to return. It stays so until a barrier of the whole group that reaches the
- * daemons, and for good if the members have not made the same number of tries since they joined.
- * Else it returns an error. */
-int pvmi_group_try(const char *name, uint64_t kind, struct pvmi_view *view);
-/* Counts as a try that returns 0, so that this task's next one is not taken for the others'. */
-void pvmi_group_skip(const char *name);
 
 /* The outcome of a roll call (client/roll.h) in an open group. */
 struct pvmi_roll {
@@ -213,7 +199,7 @@ int pvmi_group_former_root(const char *name, int instance, int tag);
 int pvmi_group_note_size(const char *name, int size);
 int pvmi_group_noted_size(const char *name);
 /* For the operations of the Python package: returns the error of a roll call, or 0. */
-int pvmi_group_check(const char *name);
+int pvmi_group_check_roll(const char *name);
 /* Returns 1 if one of the former members |tids|, by instance, has gone and the program was not told
  * of that; else 0 or an error. */
 int pvmi_group_has_untold(const char *name, const int *tids, int count);
@@ -241,8 +227,6 @@ void pvmi_group_warn(const char *text);
 /* The messages of collective operations have TID_CONTEXT_GROUPS. The calls below neither store nor
  * print an error: the operation does, under its own name. */
 
-/* Does nothing. Released group libraries call it. */
-void pvmi_group_collect(const char *name);
 /* True if |tid| shares memory with this task, and so reads its raw data. */
 int pvmi_group_is_near(int tid);
 /* True if a direct route leads to |tid|, which has this task's data format and so reads it too. */
@@ -259,16 +243,11 @@ int pvmi_group_give(int tid, int tag, const void *bytes, size_t length);
  * longer than |room| or not raw, and so still queued; or an error. */
 int pvmi_group_take(int tid, int tag, void *bytes, size_t room);
 
-/* Released group libraries offer a long part to these calls and pvmi_part_lend(). They return 0,
- * and the caller then packs the part. */
-struct pvmi_body;
-int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body);
-int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body);
 /* A part under a view that is packed in place stays *lent* after its send, since an acknowledgement
  * may yet spare its copy. The caller may change that memory after this call, even if it fails. */
 int pvmi_group_flush(void);
-/* As pvm_recv(). This call and pvmi_part_recv() ignore |body|, which older libraries pass. */
-int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body);
+/* As pvm_recv(). */
+int pvmi_group_recv(int tid, int tag);
 /* The same if pvmi_group_is_alike(). The body of a raw message, less its head, may be in |items|
  * already, so that unpacking it to there is free. The caller frees the buffer before it returns. */
 int pvmi_group_recv_into(int tid, int tag, uint8_t head_bytes, void *items, size_t bytes);
@@ -289,23 +268,19 @@ struct pvmi_part {
     int group;
     unsigned stamp; /* a receive selects by PVMI_VERDICT and the root, and then sets all of it */
 };
-enum { PVMI_VERDICT = 1, PVMI_REFUSAL = 1 << 8, PVMI_ROOT_SHIFT = 9 };
+enum { PVMI_VERDICT = 1, PVMI_ROOT_SHIFT = 8 };
 /* Sends the active buffer. */
 int pvmi_part_send(const struct pvmi_part *part);
 int pvmi_part_give(int tid, int tag, unsigned stamp, const void *bytes, size_t length);
-int pvmi_part_lend(const struct pvmi_part *part, const struct pvmi_body *body);
-/* The first only sets |*stamp|, and serves an earlier group library. */
 int pvmi_part_take(int tid, int tag, int group, void *bytes, size_t room, unsigned *stamp);
-int pvmi_part_take_for_root(int tid, int tag, int group, void *bytes, size_t room, unsigned *stamp);
-/* |is_doubtful|: an earlier build would not send this message. If the sender may be one, and for a
- * verdict always, the call returns 0 after some seconds. */
-int pvmi_part_recv(struct pvmi_part *part, const struct pvmi_body *body, int is_doubtful);
+/* The wait for a verdict ends with 0 after some seconds, since a root that fails may give none. */
+int pvmi_part_recv(struct pvmi_part *part);
 /* As pvmi_group_unpack(), but it returns 1 if the part has more items. */
 int pvmi_part_unpack(void *items, int count, int type);
 /* The tag of a part of |tid| that no call has taken yet, or -1. */
 int pvmi_part_find_tag(int tid, int group);
 /* As parts_forgo() and parts_break(). */
-int pvmi_part_forgo(struct pvmi_part *part, int is_hidden);
+int pvmi_part_forgo(struct pvmi_part *part);
 void pvmi_part_break(void);
 
 /* Stores |status| as the last error and returns it. */

@@ -8,17 +8,14 @@
 
 enum { VOTE_BYTES = 17 };
 
-/* Converts a state to its byte, and back. PVM 4.0.0 sends 1 for any state, and PVM 4.1.0 takes the
- * byte modulo 3. */
-static const uint8_t state_bytes[] = {0, 2, 1, 4, 3};
-
 static void merge_vote(struct vote *vote, const uint8_t *at)
 {
     vote->balance += (int64_t)number_get(&at, 8);
     const uint32_t oldest = (uint32_t)number_get(&at, 4), newest = (uint32_t)number_get(&at, 4);
     vote->oldest = MIN_OF(vote->oldest, oldest);
     vote->newest = MAX_OF(vote->newest, newest);
-    vote->state = MAX_OF(vote->state, (enum vote_state)state_bytes[*at % ARRAY_LEN(state_bytes)]);
+    const enum vote_state state = *at <= VOTE_LATE_STATE ? *at : VOTE_LATE_STATE;
+    vote->state = MAX_OF(vote->state, state);
 }
 
 int vote_advance(struct vote *vote, const int *tids, uint32_t size, uint32_t seat,
@@ -38,6 +35,6 @@ int vote_advance(struct vote *vote, const int *tids, uint32_t size, uint32_t sea
     number_put(&at, (uint64_t)vote->balance, 8);
     number_put(&at, vote->oldest, 4);
     number_put(&at, vote->newest, 4);
-    number_put(&at, state_bytes[vote->state], 1);
+    number_put(&at, vote->state, 1);
     return port->send(context, tids[(seat - 1) / VOTE_FAN], TAG_VOTE, bytes, sizeof(bytes));
 }

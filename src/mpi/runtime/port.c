@@ -11,6 +11,8 @@
 
 #include "pvm3.h"
 
+PVMI_REQUIRE_PROTOCOL;
+
 /* These do not change after port_open(). */
 static struct map rank_by_tid;
 static bool is_crowded, spans_computers;

@@ -314,7 +314,6 @@ static enum direct_in_result take_record(struct direct_in *in, enum record_kind 
         const uint64_t word = rd_u64(&rd);
         in->sent_ns = (int64_t)(word & CLOCK_NS_MAX);
         in->is_alike = word & RECORD_CLOCK_ALIKE;
-        in->is_current = word & RECORD_CLOCK_CURRENT;
         return rd_done(&rd) ? DIRECT_IN_ACK : DIRECT_IN_BAD;
     }
     case RECORD_MORE:

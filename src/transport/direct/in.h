@@ -45,7 +45,6 @@ struct direct_in {
     struct slice landed;
     bool is_open;   /* a long message is incomplete */
     bool is_alike;  /* RECORD_CLOCK_ALIKE has come */
-    bool is_current; /* likewise RECORD_CLOCK_CURRENT */
     uint64_t taken; /* messages received or cancelled so far */
     uint64_t told;  /* own messages that the peer has acknowledged */
 

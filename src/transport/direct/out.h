@@ -80,7 +80,7 @@ bool direct_out_is_idle(const struct direct_out *out);
 int direct_out_acked(struct direct_out *out, uint64_t count);
 /* Acknowledges |came| messages of the peer: with the next message, or |at_once|. */
 void direct_out_ack(struct direct_out *out, uint64_t came, bool at_once);
-/* Queues a RECORD_CLOCK, unless the last is recent. An older peer would close the connection. */
+/* Queues a RECORD_CLOCK, unless the last is recent. */
 void direct_out_clock(struct direct_out *out, int64_t wall_ns);
 /* Queues a WELCOME, READY or BYE. */
 void direct_out_control(struct direct_out *out, enum record_kind kind);

@@ -16,8 +16,6 @@
 
 /* In a RECORD_CLOCK: the caller has the data format that the invitation names. */
 #define RECORD_CLOCK_ALIKE (UINT64_C(1) << 63)
-/* Its sender has the library of 4.3.0, or a later one. */
-#define RECORD_CLOCK_CURRENT (UINT64_C(1) << 62)
 
 enum record_kind {
     RECORD_WELCOME = 1, /* accepts the preamble; holds the invitation's id */

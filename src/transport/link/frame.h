@@ -54,7 +54,7 @@ enum {
 };
 
 /* A MAX_FLOW for this plus the id of a flow comes from the flow's sender, and says that the limit
- * holds it back. Releases without FLOW_WINDOW ignore it, as they do for any unknown flow. */
+ * holds it back. */
 #define FRAME_LANE_BLOCKED (UINT64_C(1) << 61)
 
 /* Part of one unit (a control message or a frame of a flow) of a lane. */

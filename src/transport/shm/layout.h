@@ -44,21 +44,18 @@ struct shm_header {
     uint32_t magic;
     uint32_t version;
     uint64_t size_bytes; /* of the segment; fixed, sealed */
-    /* The daemon and older libraries leave these 0. */
+    /* The daemon leaves these 0. */
     _Atomic uint32_t processor;  /* on which the owner ran last, plus 1 */
     _Atomic uint32_t is_extended; /* the owner understands SHM_PART and SHM_SPAN */
     _Atomic uint32_t posted_tid; /* the owner sleeps in pvm_precv() for this task: parts wake it */
-    uint32_t pulls; /* reserved, 0: else an older library would send slots of kind 8 */
     _Atomic uint32_t only_unpacks; /* so far: no part could have gone to a buffer of the program */
-    _Atomic uint32_t promises;     /* before 4.3.0: the owner keeps shm_back.promised_time */
-    _Atomic uint32_t is_current;   /* the owner heeds |dealt_time| */
-    uint8_t unused[SHM_LINE_BYTES - 44];
+    uint8_t unused[SHM_LINE_BYTES - 32];
     /* Non-zero while senders must signal the doorbell: the owner sleeps, or the program may sleep
      * on pvm_getfds(). Each sleep has a new number, so a sender signals it only once. Peers read it
      * after every message, so it has its own cache line. */
     _Atomic uint32_t sleeping;
     uint8_t unused2[SHM_LINE_BYTES - 4];
-    /* No peer reads these cache lines. Older libraries leave them 0. */
+    /* No peer reads these cache lines. */
     struct sent_counters sent;
     /* The time of a multicast that the owner is still putting into rings, or 0. Nobody takes it
      * yet, so one store publishes it to all. Peers read this for every message. */
@@ -74,14 +71,12 @@ enum shm_kind {
     SHM_MOVE = 5,    /* names the next ring: payload is u64 offset, u32 slots */
     SHM_PART = 6,    /* a preview of the next message: payload is a piece and a struct shm_part */
     SHM_SPAN = 7     /* as SHM_BYTES; the body goes on in the next slots, after a stamp of 0 */
-    /* 8 is reserved: older libraries use it among themselves */
 };
 
 /* The place of a part in its message. */
 struct shm_part {
     uint32_t offset;
     uint32_t total_bytes;
-    uint32_t is_uncached; /* reserved, 0: a hint for the cache of an older library */
 };
 
 enum {
@@ -136,11 +131,7 @@ static inline uint32_t shm_piece_length(uint64_t piece)
 /* The back block: the reader of a ring reports its progress here, in its own segment. */
 struct shm_back {
     _Atomic uint64_t consumed; /* slots taken since the pair began, MOVE included */
-    uint64_t open_pull, pull_report; /* reserved, 0: older libraries use them among themselves */
-    uint8_t unused[SHM_LINE_BYTES - 24];
-    /* The owner is about to publish a multicast of this time. Only older libraries write it. */
-    _Atomic uint64_t promised_time;
-    uint8_t unused2[SHM_LINE_BYTES - 8];
+    uint8_t unused[2 * SHM_LINE_BYTES - 8]; /* processors fetch lines in pairs */
 };
 
 /* Bit i of words[w] means that process 64 w + i may have published a slot. Bit w of |summary| means
@@ -149,7 +140,7 @@ struct shm_inbox {
     _Atomic uint64_t summary;
     _Atomic uint32_t socket; /* the daemon wrote to the socket */
     uint32_t unused;
-    /* Times of frames that the daemon has for the owner (libpvm/order.h). Older ones leave 0. */
+    /* Times of frames that the daemon has for the owner (libpvm/order.h). */
     _Atomic uint64_t queued_time;   /* the last that takes the socket */
     _Atomic uint64_t promised_time; /* one that will take the socket or the pair */
     uint8_t unused2[SHM_LINE_BYTES - 32];

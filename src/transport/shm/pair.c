@@ -221,11 +221,6 @@ enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc 
     return SHM_OK;
 }
 
-uint64_t shm_pair_promised(const struct shm_pair *pair)
-{
-    return atomic_load_explicit(&pair->out_back->promised_time, memory_order_acquire);
-}
-
 void shm_pair_claim_next(const struct shm_pair *pair)
 {
     shm_claim_line((uint8_t *)pair->out_slot);

@@ -106,11 +106,6 @@ enum shm_result shm_pair_send_part(struct shm_pair *pair, const struct msg_desc 
 void shm_pair_extend(struct shm_pair *pair);
 struct shm_part shm_pair_part(const struct shm_pair *pair);
 
-/* ---- promises (libpvm/order.h) ---- */
-
-/* The last time that the peer has promised. Undefined unless its header has |promises|. */
-uint64_t shm_pair_promised(const struct shm_pair *pair);
-
 /* ---- hints for the cache ---- */
 
 /* True if a body of |length| lies in the ring, and not only in the line of the stamp. */

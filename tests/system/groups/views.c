@@ -13,7 +13,7 @@ enum { BARRIERS = 200, MEMBERS_MAX = 32, DESCRIPTORS = 64 };
 enum { TAG_READY = 1, TAG_CHANGED, TAG_DONE };
 
 /* Called after the leader, since the members of an earlier run may still be there. */
-static char open_group[32], frozen_group[32], old_group[32];
+static char open_group[32], frozen_group[32];
 
 #define WANT(condition) want((condition), __LINE__)
 
@@ -25,21 +25,6 @@ static void want(int condition, int line)
     if (pvm_parent() > 0)
         pvm_psend(pvm_parent(), TAG_DONE, &line, 1, PVM_INT);
     exit(1);
-}
-
-/* A try fails if a member is a second late, which a busy computer can make it. */
-static void try_until_it_passes(char *group, int size)
-{
-    struct pvmi_view view;
-    int status, hosts;
-    WANT(pvm_config(&hosts, NULL, NULL) == 0);
-    do {
-        WANT(pvm_barrier(group, size) == 0);
-        if (hosts == 1) /* its barriers stay in memory, and open no view */
-            WANT(pvmi_group_agree(group, &view) == 1);
-        status = pvmi_group_try(group, 0, &view);
-    } while (status == 0);
-    WANT(status == 1 && view.group.count >= size);
 }
 
 /* The number of a view is an index of the log. */
@@ -64,28 +49,16 @@ static void notice_change(char *group, int size)
     WANT(pvm_psend(pvm_parent(), TAG_READY, &view.number, 1, PVM_UINT) == 0);
     WANT(pvm_recv(pvm_parent(), TAG_CHANGED) > 0);
     WANT(pvmi_group_view(group, &view) == 1 && !view.is_current && view.group.count == size);
-    WANT(pvmi_group_try(group, 0, &view) == 0);
     WANT(pvmi_group_agree(group, &view) == 1);
     WANT(pvmi_group_view(group, &view) == 1 && view.is_current);
 }
 
-/* The root of a reduction may wait for a message that a giver sends after its own call. */
-static void try_with_late_member(char *group, int instance)
+static void freeze(char *group, int size)
 {
     struct pvmi_view view;
-    if (instance == 0)
-        WANT(pvm_recv(-1, TAG_READY) > 0);
-    WANT(pvmi_group_try(group, 0, &view) == 0);
-    if (instance == 1)
-        WANT(pvm_psend(pvm_gettid(group, 0), TAG_READY, &instance, 1, PVM_INT) == 0);
-}
-
-static void freeze(char *group, int size, int has_old_member, int is_old)
-{
-    struct pvmi_view view;
-    WANT((is_old ? pvmi_group_join(group) : pvm_joingroup(group)) >= 0);
+    WANT(pvm_joingroup(group) >= 0);
     WANT(pvm_freezegroup(group, size) == size);
-    WANT(pvmi_group_view(group, &view) == !has_old_member);
+    WANT(pvmi_group_view(group, &view) == 1);
     for (int i = 0; i < BARRIERS / 10; i++)
         WANT(pvm_barrier(group, size) == 0);
     WANT(pvm_lvgroup(group) == 0); /* the last barrier must not fail for the slower ones */
@@ -140,15 +113,13 @@ static void be_member(int size)
     const int instance = pvm_joingroup(open_group), line = 0;
     struct pvmi_view view;
     WANT(pvmi_group_view(open_group, &view) == 0);
-    try_until_it_passes(open_group, size);
+    WANT(pvm_barrier(open_group, size) == 0);
     pass_without_log(open_group, size);
     notice_change(open_group, size);
-    try_with_late_member(open_group, instance);
-    try_until_it_passes(open_group, size);
+    WANT(pvm_barrier(open_group, size) == 0);
     poll_after_barriers(open_group, instance, size, BARRIERS / 4);
     poll_with_handler(open_group, instance, size);
-    freeze(frozen_group, size, 0, 0);
-    freeze(old_group, size, 1, instance == 0);
+    freeze(frozen_group, size);
     if (size == 2)
         use_many_groups(size);
     pvm_psend(pvm_parent(), TAG_DONE, (void *)&line, 1, PVM_INT);
@@ -189,7 +160,6 @@ int main(int argc, char **argv)
     const unsigned leader = (unsigned)(pvm_parent() > 0 ? pvm_parent() : pvm_mytid());
     snprintf(open_group, sizeof(open_group), "open-%x", leader);
     snprintf(frozen_group, sizeof(frozen_group), "frozen-%x", leader);
-    snprintf(old_group, sizeof(old_group), "old-%x", leader);
     if (pvm_parent() == PvmNoParent)
         lead(argv, size);
     else

@@ -13,6 +13,7 @@ VERSION = pvmtest.protocol_version()
 TM_ENROL, TM_ENROLLED, TM_EXIT, TM_DONE, TM_CONFIG, TM_HOSTS = 1, 2, 3, 4, 5, 6
 TM_ATTACH, TM_PEER, TM_GONE, TM_WAKE = 26, 27, 28, 29
 CONTROL, DATA = 1, 2
+TIMED = 4
 
 AREA, SLOT, PAGE = 1 << 20, 128, mmap.PAGESIZE
 RING, BACK, BODY = 4096, 8192, 16384  # where things are in a segment made here
@@ -123,7 +124,9 @@ class Task:
     def receive(self):
         """The next frame: (kind, flags, source, sequence, body)."""
         length, kind, flags, _, source, _, sequence = struct.unpack(">IBBHIIQ", self.read(24))
-        return kind, flags, source, sequence, self.read(length)
+        if flags & TIMED:
+            self.read(8)
+        return kind, flags & ~TIMED, source, sequence, self.read(length)
 
     def expect(self, number):
         kind, _, _, _, body = self.receive()

@@ -23,7 +23,6 @@ static void call_destroy(struct call *call)
 {
     list_remove(&call->link);
     list_remove(&call->of_conn);
-    mem_free((void *)call->tids.items);
     mem_free(call);
 }
 
@@ -145,19 +144,15 @@ static void count_call(struct call *call, const struct group *group)
     if (!call->name.number && oldest_call(arrivals, call->conn, call->tid) == call) {
         call->name.number = group_next_call(&group->seats[call->name.seat]);
         call->view = group->view.number;
-        if (call->kind == GROUP_CALL_TRY)
-            call->tids = (struct wire_u32s){
-                group->view.count, mem_dup(group->view.tids, group->view.count * sizeof(uint32_t))};
     }
     call->is_visited = false;
     if (call->name.number)
         arrivals->numbered++;
-    arrivals->is_mixed |= call->kind != first->kind || call->count != first->count ||
-                          call->stamp != first->stamp;
+    arrivals->is_mixed |= call->kind != first->kind || call->count != first->count;
 }
 
 static int call_add(struct node *node, struct conn *conn, const struct group *group,
-                    const struct wire_tm_barrier *request, uint32_t stamp)
+                    const struct wire_tm_barrier *request)
 {
     struct local_arrivals *arrivals = arrivals_of(node, group->id);
     struct call *call = arrivals ? mem_calloc(1, sizeof(*call)) : NULL;
@@ -176,7 +171,6 @@ static int call_add(struct node *node, struct conn *conn, const struct group *gr
     call->grace_ms = request->grace_ms;
     call->could_meet = request->could_meet;
     call->generation = request->generation;
-    call->stamp = stamp;
     call->name.seat = (uint32_t)group_instance(group, call->tid);
     list_push_back(&arrivals->calls, &call->link);
     list_push_back(&conn->group_calls, &call->of_conn);
@@ -236,7 +230,7 @@ void barrier_request(struct node *node, struct conn *conn, const struct message 
      * is over, and this task has no such call, so the barrier has not passed. */
     if (status == 0 && request.kind == GROUP_CALL_VERDICT && !shm_barrier_find(node, group->id))
         status = NOT_PASSED;
-    if (status == 0 && call_add(node, conn, group, &request, 0) < 0)
+    if (status == 0 && call_add(node, conn, group, &request) < 0)
         status = STATUS_NO_MEM;
     if (status != 0)
         node_answer_done(node, conn, request.wait, status);
@@ -244,13 +238,12 @@ void barrier_request(struct node *node, struct conn *conn, const struct message 
         arrivals_of(node, group->id)->is_impatient = true;
 }
 
-/* The answer to WIRE_VIEW_NEEDS (wire/receipts.h). Every library that knows views gives
- * receipts. */
+/* The answer to WIRE_VIEW_NEEDS (wire/receipts.h). */
 static int32_t barrier_needs(const struct group *group, uint64_t question)
 {
     const uint64_t count = question >> 32;
     const int32_t instance = group_instance(group, (uint32_t)question);
-    if (instance < 0 || !group->seats[instance].is_viewing)
+    if (instance < 0)
         return 0;
     if (group->size > count)
         return STATUS_MISMATCH;
@@ -266,9 +259,7 @@ static bool answers_at_once(const struct group *group, uint32_t tid,
     if (*status < 0)
         return true;
     if (request->kind == WIRE_VIEW_AGREE)
-        return !group_can_agree(group);
-    if (request->kind == WIRE_VIEW_TRY)
-        return !group->view.is_shared || group->view.state == VIEW_ENDED;
+        return false;
     if (request->kind == WIRE_VIEW_NEEDS)
         *status = barrier_needs(group, request->number);
     else if (request->kind == WIRE_VIEW_CHECK)
@@ -282,16 +273,14 @@ void view_request(struct node *node, struct conn *conn, const struct message *me
 {
     const struct wire_tm_view *view = &message->tm_view;
     const struct group *group = teams_find_group(&node->teams, conn->task->tid, view->name);
-    const bool is_try = view->kind == WIRE_VIEW_TRY;
     const struct wire_tm_barrier request = {.wait = view->wait,
-                                            .kind = is_try ? GROUP_CALL_TRY : GROUP_CALL_AGREE,
-                                            .count = is_try ? -1 : GROUP_AGREE_COUNT,
+                                            .kind = GROUP_CALL_AGREE,
+                                            .count = GROUP_AGREE_COUNT,
                                             .could_meet = view->could_meet};
-    const uint32_t stamp = is_try ? (uint32_t)(view->number % UINT32_MAX) + 1 : 0;
     int32_t status;
     if (answers_at_once(group, conn->task->tid, view, &status))
         node_answer_done(node, conn, view->wait, status);
-    else if (call_add(node, conn, group, &request, stamp) < 0)
+    else if (call_add(node, conn, group, &request) < 0)
         node_answer_done(node, conn, view->wait, STATUS_NO_MEM);
 }
 
@@ -310,7 +299,7 @@ static void call_for_members(struct node *node, const struct group *group,
             (i >= group->view.count || group->view.tids[i] != tid ||
              oldest_call(arrivals, task->conn, tid)))
             continue;
-        if (call_add(node, task->conn, group, request, 0) < 0)
+        if (call_add(node, task->conn, group, request) < 0)
             node_fatal(node, "no memory for the calls of a group");
     }
 }
@@ -383,9 +372,9 @@ static bool is_answered(const struct call *call, const struct group *group, int3
     /* Another host may have passed: then the end of the view releases the call. */
     if (call->is_in_rounds && group->view.state != VIEW_ENDED)
         return false;
-    const bool is_for_rounds = call->kind == GROUP_CALL_TRY || call->kind == GROUP_CALL_VERDICT;
     *status = group->state == GROUP_BROKEN ? STATUS_NO_GROUP : NOT_PASSED;
-    return group->state == GROUP_BROKEN || (is_for_rounds && group->view.state == VIEW_ENDED);
+    return group->state == GROUP_BROKEN ||
+           (call->kind == GROUP_CALL_VERDICT && group->view.state == VIEW_ENDED);
 }
 
 /* Fills in the view that the successful |call| has given its caller, if any. A view that is newer
@@ -394,16 +383,12 @@ static bool is_answered(const struct call *call, const struct group *group, int3
 static bool find_view(const struct call *call, const struct group *group,
                       struct wire_tm_viewed *viewed)
 {
-    const uint8_t state = group && group->state != GROUP_OPEN ? GROUP_FROZEN : GROUP_OPEN;
-    *viewed = (struct wire_tm_viewed){call->wait, call->arrivals->group, state, call->view,
-                                      call->tids};
-    if (call->kind == GROUP_CALL_TRY)
-        return call->tids.items != NULL;
     if (call->kind == GROUP_CALL_BARRIER || call->kind == GROUP_CALL_VERDICT ||
-        !group->view.is_shared || group->view.number == call->view)
+        group->view.number == call->view)
         return false;
-    viewed->number = group->view.number;
-    viewed->tids = (struct wire_u32s){group->view.count, group->view.tids};
+    *viewed = (struct wire_tm_viewed){call->wait, group->id,
+                                      group->state == GROUP_OPEN ? GROUP_OPEN : GROUP_FROZEN,
+                                      group->view.number, {group->view.count, group->view.tids}};
     return true;
 }
 
@@ -421,8 +406,6 @@ static void answer_call(struct node *node, const struct call *call, const struct
     }
     if (call->kind == GROUP_CALL_AGREE && (is_passed || status == STATUS_MISMATCH))
         status = 1; /* ask again */
-    else if (call->kind == GROUP_CALL_TRY && status >= 0)
-        status = is_passed ? STATUS_NO_MEM : 0;
     if (call->kind == GROUP_CALL_FREEZE && status > 0 &&
         group_describe(node, group, &node->scratch, &info) == 0) {
         message.tm_groupinfo.groups = (struct wire_group_info_list){1, &info};
@@ -681,9 +664,8 @@ void barrier_message(struct node *node, uint64_t peer, const struct message *mes
 static void propose_pass(struct node *node, struct pending_barrier *pending)
 {
     struct message command = {.type = CMD_GROUP_PASS};
-    /* An older library asks for no receipts (client/receipt.h), so its barriers stay slow. */
     const struct group *group = group_by_id(&node->groups, pending->group);
-    const bool opens_view = pending->status >= 0 && group && group_is_viewing(group);
+    const bool opens_view = pending->status >= 0 && group;
     command.cmd_group_pass = (struct wire_cmd_group_pass){
         .group = pending->group,
         .status = pending->status,

@@ -37,14 +37,6 @@ void joingroup_request(struct node *node, struct conn *conn, const struct messag
     ask_for_change(node, conn, message->tm_joingroup.wait, &command);
 }
 
-void join_viewing_request(struct node *node, struct conn *conn, const struct message *message)
-{
-    const struct message command = {
-        .type = CMD_GROUP_JOIN,
-        .cmd_group_join = {conn->task->tid, message->tm_join_viewing.name, .is_viewing = 1}};
-    ask_for_change(node, conn, message->tm_join_viewing.wait, &command);
-}
-
 void lvgroup_request(struct node *node, struct conn *conn, const struct message *message)
 {
     struct message command = {
@@ -81,8 +73,7 @@ static int32_t write_roll(struct node *node, const struct group *group, const st
         return asker < 0 ? STATUS_NOT_IN_GROUP : STATUS_NO_MEM;
     for (size_t i = 0; i < group->seat_count; i++) {
         seats[i] = roll_seat(&node->groups.rolls, group, i, (size_t)asker);
-        if (seats[i].state == WIRE_SEAT_LEFT && conn->protocol >= PROTOCOL_TASK_EXITS &&
-            roll_has_exited(&node->groups.rolls, group, i))
+        if (seats[i].state == WIRE_SEAT_LEFT && roll_has_exited(&node->groups.rolls, group, i))
             seats[i].state |= WIRE_SEAT_EXITED;
     }
     roll->group = group->id;
@@ -259,8 +250,6 @@ static int apply_join(struct node *node, struct command_origin *origin,
     int32_t instance;
     if (groups_join(&node->groups, join->tid, join->name, &instance) < 0)
         return -1;
-    if (instance >= 0 && join->is_viewing)
-        group_set_viewing(group_find(&node->groups, join->name), (size_t)instance, true);
     owner_joined(node, join->name, join->tid);
     return answer_changed(node, origin, instance);
 }

@@ -9,9 +9,8 @@
 
 #include "core/state/wait.h"
 
-/* TM_JOINGROUP, TM_JOIN_VIEWING, TM_LVGROUP, TM_GROUP. */
+/* TM_JOINGROUP, TM_LVGROUP, TM_GROUP. */
 task_handler joingroup_request;
-task_handler join_viewing_request;
 task_handler lvgroup_request;
 task_handler group_request;
 /* TM_GIVER_LEAVES, TM_ROLL, TM_ROLL_SETTLED: core/tables/roll.h. */

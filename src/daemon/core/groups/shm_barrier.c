@@ -160,10 +160,10 @@ void shm_barrier_offer(struct node *node, const struct group *group, shm_barrier
 }
 
 /* A shm_barrier_member_f. */
-static struct conn *conn_with_rounds(void *node, uint32_t tid)
+static struct conn *conn_of_member(void *node, uint32_t tid)
 {
     const struct task *task = task_find(&((struct node *)node)->tasks, tid);
-    return task && task->conn && task->conn->protocol >= PROTOCOL_TASK_ROUNDS ? task->conn : NULL;
+    return task ? task->conn : NULL;
 }
 
 void shm_barrier_invite(struct node *node, const struct group *group,
@@ -178,7 +178,7 @@ void shm_barrier_invite(struct node *node, const struct group *group,
         !group->view.since)
         return;
     uint32_t count;
-    struct conn **conns = members_of(node, group, conn_with_rounds, node, &count);
+    struct conn **conns = members_of(node, group, conn_of_member, node, &count);
     const struct message members = {
         .type = TM_ROUNDS,
         .tm_rounds = {group->name, group->id, {group->view.count, group->view.tids}}};

@@ -104,7 +104,7 @@ static bool calls_suit_rounds(const struct view_barrier *barrier,
         return true;
     const struct call *first = CALL_OF(arrivals->calls.next);
     return !arrivals->is_mixed && !arrivals->is_impatient && first->count == barrier->size &&
-           (first->kind == GROUP_CALL_BARRIER || first->kind == GROUP_CALL_TRY);
+           first->kind == GROUP_CALL_BARRIER;
 }
 
 static void enter_rounds(struct view_barrier *barrier, struct local_arrivals *arrivals,
@@ -112,7 +112,7 @@ static void enter_rounds(struct view_barrier *barrier, struct local_arrivals *ar
 {
     LIST_EACH_ENTRY(struct call, call, &arrivals->calls, link)
         call->is_in_rounds = call->name.number != 0;
-    rounds_arrive(&barrier->rounds, CALL_OF(arrivals->calls.next)->stamp, is_ready);
+    rounds_arrive(&barrier->rounds, is_ready);
 }
 
 /* True if the members wait in shared memory, and could run the next rounds themselves. */
@@ -142,9 +142,9 @@ static enum rounds_move send_tokens(struct node *node, struct view_barrier *barr
     uint32_t to;
     while ((move = rounds_step(&barrier->rounds, &token, &to)) == ROUNDS_SEND) {
         const struct host *host = host_by_number(&node->hosts, group->view.hosts[to]);
-        const struct message message = {.type = DM_ROUND,
-                                        .dm_round = {group->id, barrier->view, token.barrier,
-                                                     token.round, token.stamp, token.is_ready}};
+        const struct message message = {
+            .type = DM_ROUND,
+            .dm_round = {group->id, barrier->view, token.barrier, token.round, token.is_ready}};
         if (host)
             node_send(node, host->info.epoch, &message);
     }
@@ -167,7 +167,6 @@ static bool advance_rounds(struct node *node, struct view_barrier *barrier,
             hand_over(node, barrier, group->id);
         return true;
     }
-    barrier->is_stopped = move == ROUNDS_DIFFER;
     if (has_calls && !barrier->patience_until_ns) {
         barrier->patience_until_ns = node->now_ns + VIEW_PATIENCE_NS;
         watch_patience(node, barrier);
@@ -185,8 +184,8 @@ void round_message(struct node *node, uint64_t peer, const struct message *messa
     struct view_barrier *barrier = barrier_of(node, group->id, round->view);
     if (!barrier || barrier->view != round->view)
         return;
-    rounds_hear(&barrier->rounds, &(struct rounds_token){round->barrier, round->round, round->stamp,
-                                                         round->is_ready});
+    rounds_hear(&barrier->rounds,
+                &(struct rounds_token){round->barrier, round->round, round->is_ready});
     if (barrier->rounds.has_arrived)
         group_calls_touch(node, group->id);
 }

@@ -4,7 +4,7 @@
  *
  * A host arrives when all its members have called, exchanges tokens (wire/rounds.h), and
  * answers them. In any other case it *stops* for the rest of the view: when the view closes, at a
- * call that is not for the whole group, when stamps differ, or when a call has waited for
+ * call that is not for the whole group, or when a call has waited for
  * VIEW_PATIENCE_NS. It then tells each master how many barriers it has passed and which calls wait
  * (core/groups/view_end.h). So rounds need no recovery of their own, and the master still sees
  * every barrier that does not fill.

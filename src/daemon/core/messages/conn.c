@@ -186,9 +186,8 @@ static void send_frame(struct node *node, struct conn *conn, const struct frame 
 static struct frame with_time(const struct node *node, struct conn *conn, const struct frame *frame)
 {
     struct frame timed = *frame;
-    const uint64_t now = conn_reads_counter(conn) ? node->time.counter : node->time.monotonic_ns;
     if (conn->is_timed)
-        timed.time = conn->time = MAX_OF(conn->time + 1, now);
+        timed.time = conn->time = MAX_OF(conn->time + 1, node->monotonic_ns);
     return timed;
 }
 

@@ -38,7 +38,6 @@ struct sent_frame {
 struct conn {
     uint64_t id;             /* the shell's */
     uint32_t pid;
-    uint32_t protocol;       /* the task protocol, from its enrolment on */
     bool is_far;             /* on another machine */
     bool is_socket_only;     /* the daemon cannot keep the descriptors of its shared memory */
     bool is_tracer;          /* it needs all messages in one order, so they take the socket */
@@ -53,7 +52,7 @@ struct conn {
     uint64_t untaken_bytes;  /* of these, in our memory */
     struct backlog backlog;  /* behind them */
     struct backlog quiet;    /* behind that: conn_send_quietly() */
-    uint8_t fence_state;     /* as last told: core/messages/fences.h */
+    bool knows_of_fences;    /* core/messages/fences.h */
     bool is_timed;           /* its task reads this daemon's clock, so its messages get times */
     uint64_t time;           /* of the last frame; each gets a later one */
     uint64_t backlog_time;   /* of the last that went into the backlog */
@@ -75,12 +74,6 @@ struct conn {
 static inline bool conn_shares_here(const struct conn *conn)
 {
     return conn->share_index && !conn->is_far;
-}
-
-/* True if its library orders messages by the processor's counter. */
-static inline bool conn_reads_counter(const struct conn *conn)
-{
-    return conn->protocol < PROTOCOL_TASK_MONOTONIC;
 }
 
 /* One reference; NULL without memory. */

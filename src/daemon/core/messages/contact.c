@@ -25,8 +25,7 @@ static void set_flags(struct node *node, struct task *task, uint32_t tid, unsign
 
 static bool has_contacts(const struct task *task)
 {
-    return task->conn ? task->conn->protocol >= PROTOCOL_TASK_FORGETS
-                      : task->state == TASK_STARTING || task->state == TASK_STARTED;
+    return task->conn || task->state == TASK_STARTING || task->state == TASK_STARTED;
 }
 
 void contact_note_other(struct node *node, struct task *task, uint32_t tid)

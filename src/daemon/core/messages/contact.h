@@ -5,8 +5,7 @@
  *
  * A tid gets a new holder only when it is nobody's contact (core/tasks/retire.h). TM_FORGET asks a
  * library to drop its records, and TM_FORGOT ends the contacts. A contact is asked about once at a
- * time, so little piles up for a task that does not read. A library of task protocol 2 has no
- * contacts. */
+ * time, so little piles up for a task that does not read. */
 #ifndef CORE_MESSAGES_CONTACT_H
 #define CORE_MESSAGES_CONTACT_H
 

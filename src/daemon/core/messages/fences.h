@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The daemon's part in the order of one task's messages to one host (client/fence.h). It delivers
- * fences, and tells its tasks whether they must follow causes, and whether they can
+ * fences, and tells its tasks whether they must follow causes
  * (client/chain.h). It also keeps the last cause of a task for those that watch its end. */
 #ifndef CORE_MESSAGES_FENCES_H
 #define CORE_MESSAGES_FENCES_H

@@ -56,7 +56,7 @@ void route_frame(struct node *node, const struct frame *frame)
 }
 
 /* Messages to ended tasks and removed hosts are dropped (API-47). So are those to an invalid tid,
- * which older libraries and PvmResvTids let through. The tid of a host stands for its daemon. */
+ * which PvmResvTids lets through. The tid of a host stands for its daemon. */
 static bool send_data(struct node *node, struct conn *conn, const struct frame *frame)
 {
     bool is_daemon = (frame->destination & TID_DAEMON) || tid_is_host(frame->destination);

@@ -30,8 +30,7 @@ void route_notice(struct node *node, uint32_t tid, uint32_t source, uint64_t aft
                   uint32_t context, int32_t tag, const int32_t *ints, size_t count);
 /* Makes all local tasks drop their unfinished messages from the removed host |number|. */
 void route_host_gone(struct node *node, uint32_t number);
-/* Tells the contacts of |task| that its compute node is lost, and so will close no direct route.
- * Libraries before 4.4.0 ignore that. */
+/* Tells the contacts of |task| that its compute node is lost, and so will close no direct route. */
 void route_node_gone(struct node *node, const struct task *task);
 
 #endif

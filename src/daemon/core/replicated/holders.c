@@ -378,7 +378,7 @@ static void answer_waiters(struct node *node)
     node->holders.has_waiters = false;
     TASKS_EACH(task, &node->tasks) {
         if (task->awaits_halt)
-            node_answer_done(node, task->conn, task->halt_wait, 1);
+            node_answer_done(node, task->conn, task->halt_wait, STATUS_OK);
         task->awaits_halt = false;
     }
 }

@@ -69,13 +69,9 @@ void putpiece_request(struct node *node, struct conn *conn, const struct message
 void recvinfo_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_recvinfo *recv = &message->tm_recvinfo;
-    const uint32_t flags = download_is_possible(recv->wait)
-                               ? recv->flags & ~(uint32_t)MBOX_ONE_PIECE
-                               : recv->flags | MBOX_ONE_PIECE;
     struct message command = {
         .type = CMD_MBOX_RECV,
-        .cmd_mbox_recv = {
-            .tid = conn->task->tid, .name = recv->name, .index = recv->index, .flags = flags}};
+        .cmd_mbox_recv = {conn->task->tid, recv->name, recv->index, recv->flags}};
     conn->task->is_in_log |= recv->flags & MBOX_WAIT_FOR_INFO;
     ask(node, conn, recv->wait, &command);
 }
@@ -154,8 +150,7 @@ static struct message read_answer(struct node *node, struct command *command, in
     struct message answer = {.type = TM_INFO, .tm_info = {.status = status}};
     if (!body || !command->conn)
         return answer;
-    if (body->pieces.count > 1 ||
-        (body->length > SHORT_ANSWER_BYTES && download_is_possible(command->wait))) {
+    if (body->pieces.count > 1 || body->length > SHORT_ANSWER_BYTES) {
         struct slice head = info_head(command->wait, status, body->length);
         start_download(node, command, head, &body->pieces);
         slice_drop(&head);
@@ -258,7 +253,6 @@ static int apply_recv(struct node *node, struct command_origin *origin,
     return 0;
 }
 
-/* A list too long for a frame is an error to a library that cannot fetch it. */
 static void apply_list(struct node *node, struct command_origin *origin, const char *pattern)
 {
     struct message answer = {.type = TM_INFOLIST};
@@ -269,9 +263,9 @@ static void apply_list(struct node *node, struct command_origin *origin, const c
     if (mboxes_list(&node->mboxes, pattern, &node->scratch, &list->classes) < 0)
         list->status = STATUS_NO_MEM;
     struct slice bytes = node_encode(&answer);
-    if (bytes.length > SHORT_ANSWER_BYTES && download_is_possible(list->wait))
+    if (bytes.length > SHORT_ANSWER_BYTES)
         start_download(node, origin->own, bytes, NULL);
-    else if (!bytes.buf || bytes.length > FRAME_CONTROL_BYTES_MAX)
+    else if (!bytes.buf)
         list->status = STATUS_NO_MEM;
     if (list->status < 0)
         list->classes.count = 0;

@@ -7,12 +7,6 @@
 
 #include "core/state/state.h"
 
-/* True if the library that chose this wait number understands pieces. */
-static inline bool download_is_possible(uint32_t wait)
-{
-    return wait & WIRE_WAIT_WANTS_REASONS;
-}
-
 /* Answers request |wait| with |head| followed by |rest| (may be NULL). Takes its own references.
  * Without memory the daemon stops. */
 void download_begin(struct node *node, struct conn *conn, uint32_t wait, struct slice head,

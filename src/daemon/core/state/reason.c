@@ -29,7 +29,7 @@ void reason_tell_as(struct node *node, const struct asker *asker, enum reason_co
     } else if (asker->peer) {
         const struct message reason = {.type = DM_REASON, .dm_reason = {asker->wait, text, code}};
         node_send(node, asker->peer, &reason);
-    } else if (asker->wait & WIRE_WAIT_WANTS_REASONS) {
+    } else {
         const struct message reason = {.type = TM_REASON, .tm_reason = {asker->wait, text, code}};
         node_answer(node, asker->conn, &reason);
     }

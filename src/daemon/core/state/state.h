@@ -132,7 +132,7 @@ struct node {
     enum node_state state;      /* changed only by node_move() */
     bool is_broken;             /* node_fatal() was called */
     uint64_t now_ns;
-    struct order_time time;
+    uint64_t monotonic_ns;
     uint64_t wall_clock_us;
     uint64_t started_ns;        /* EVENT_START */
     struct effects *effects;    /* of this step */
@@ -198,7 +198,6 @@ struct node {
     bool unknown_host_is_asked;
     bool has_waiting_conns;   /* some may wait for queued_bytes to shrink */
     bool has_fences;          /* one has reached this host: core/messages/fences.h */
-    bool may_have_older_library;
     uint64_t fence_time;      /* of the last one */
     bool share_is_used[SHARE_INDEX_MAX]; /* by index: core/tasks/share.h */
     uint32_t fds_came;        /* descriptors received with the current frame */

@@ -130,12 +130,6 @@ struct host_answer {
     size_t address_count;
 };
 
-/* The clocks by which this host's tasks order messages; 0 = none. */
-struct order_time {
-    uint64_t monotonic_ns;
-    uint64_t counter; /* for libraries before PROTOCOL_TASK_MONOTONIC */
-};
-
 /* The answer of `ssh -G` for a host. A text is NULL if the answer lacks it. */
 struct ssh_route {
     const char *user, *hostname, *port;
@@ -147,7 +141,7 @@ struct ssh_route {
 struct event {
     enum event_kind kind;
     uint64_t now_ns;        /* monotonic; never goes back */
-    struct order_time time;
+    uint64_t monotonic_ns; /* the clock by which this host's tasks order messages; 0 = none */
     uint64_t wall_clock_us; /* for hostsync and traces, nothing else */
     uint64_t peer;
     uint64_t conn;

@@ -203,7 +203,6 @@ static void free_seat(struct groups *groups, struct group *group, int32_t instan
     unindex_member(groups, group, seat->tid);
     group->first_free = MIN_OF(group->first_free, (size_t)instance);
     group->revision = ++groups->last_revision;
-    group_set_viewing(group, (size_t)instance, false);
     view_outdate(&group->view);
     seat->tid = 0;
     seat->was_lost = is_lost;
@@ -303,7 +302,6 @@ int groups_split(struct groups *groups, const struct wire_cmd_group_split *split
             return -1;
         if (instance >= 0) {
             group = group_by_id(groups, groups->last_id);
-            group_set_viewing(group, (size_t)instance, true);
         } else if (!*tid && group) {
             group->state = GROUP_FROZEN;
             group = NULL;
@@ -367,8 +365,8 @@ int groups_save(const struct groups *groups, struct arena *arena, struct wire_cm
     state->groups = (struct wire_group_list){0, records};
     state->views = (struct wire_view_list){0, views};
     LIST_EACH_ENTRY(struct group, group, &groups->all, link) {
-        if (save_group(group, arena, &records[state->groups.count++]) < 0 ||
-            view_save(group, arena, &views[state->views.count++]) < 0)
+        views[state->views.count++] = view_save(&group->view);
+        if (save_group(group, arena, &records[state->groups.count++]) < 0)
             return -1;
     }
     return 0;

@@ -37,7 +37,6 @@ enum group_state {
 struct group_seat {
     uint32_t tid;    /* 0 = free */
     bool was_lost;   /* free because its member was lost */
-    bool is_viewing; /* its member knows views */
     uint32_t number; /* of the last call that was answered or skipped */
     int32_t status;  /* the result of that call */
 };
@@ -52,7 +51,6 @@ struct group {
     size_t seat_capacity;
     size_t size; /* members */
     size_t lost; /* seats with was_lost */
-    size_t viewers; /* seats with is_viewing */
     struct view view;
     /* The rest is not replicated. */
     uint32_t changes; /* counts joins and leaves */
@@ -80,20 +78,6 @@ struct groups {
 static inline uint32_t group_next_call(const struct group_seat *seat)
 {
     return seat->number == UINT32_MAX ? 1 : seat->number + 1;
-}
-
-static inline bool group_is_viewing(const struct group *group)
-{
-    return group->viewers == group->size;
-}
-
-static inline void group_set_viewing(struct group *group, size_t instance, bool is_viewing)
-{
-    if (group->seats[instance].is_viewing)
-        group->viewers--;
-    if (is_viewing)
-        group->viewers++;
-    group->seats[instance].is_viewing = is_viewing;
 }
 
 void groups_init(struct groups *groups);

@@ -18,11 +18,8 @@ struct call {
     struct wire_group_call name; /* .number is 0 while an earlier call of the task is open */
     uint8_t could_meet;          /* the task can use shared memory */
     uint32_t generation;         /* awaited in shared memory; 0 = the task awaits a message */
-    uint32_t stamp;              /* for the rounds: 0, or the number of a try */
     uint64_t view;               /* of the group, when the call got its number */
-    /* The members of that view for a try, because a snapshot of a lower level has no views. */
-    struct wire_u32s tids;
-    bool is_in_rounds; /* the host has arrived with it */
+    bool is_in_rounds;           /* the host has arrived with it */
     bool has_passed_rounds;
     int32_t status;   /* the result, once decided */
     bool names_count; /* the caller gave a number, not -1 */
@@ -41,7 +38,7 @@ struct local_arrivals {
     /* A summary of |calls|, so that a new call costs no walk over the earlier ones. */
     uint64_t revision;      /* of the group at the last answer_calls(); 0 forces the next */
     size_t numbered;        /* calls that have a number */
-    bool is_mixed;          /* they differ in kind, count or stamp */
+    bool is_mixed;          /* they differ in kind or count */
     size_t local_members;   /* 0 = not counted */
     uint32_t local_changes; /* group.changes when they were counted */
     /* Decided calls from the shared-memory barrier. A task asks for its result if the barrier

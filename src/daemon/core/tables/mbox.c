@@ -197,7 +197,7 @@ static int32_t read_status(const struct mbox_entry *entry, uint32_t tid, uint32_
 {
     if ((flags & MBOX_READ_AND_DELETE) && !may_change(entry, tid))
         return STATUS_DENIED;
-    return (flags & MBOX_ONE_PIECE) && entry->body->pieces.count > 1 ? STATUS_NO_MEM : entry->index;
+    return entry->index;
 }
 
 /* ---- waiters and taken records ---- */

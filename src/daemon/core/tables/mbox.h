@@ -33,7 +33,6 @@ enum mbox_flag {
     MBOX_FIRST_AVAIL = 8,
     MBOX_READ_AND_DELETE = 16,
     MBOX_WAIT_FOR_INFO = 32,
-    MBOX_ONE_PIECE = 64, /* internal, for reads: the library cannot fetch pieces */
     MBOX_DIRECT_SHIFT = 10
 };
 

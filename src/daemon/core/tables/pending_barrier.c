@@ -163,11 +163,11 @@ static void review_barrier(struct pending_barrier *pending, const struct group *
         decide_barrier(pending, STATUS_NO_TASK);
 }
 
-/* An agreement passes when all members have called, or when no view can result. In the second case
+/* An agreement passes when all members have called, or when the group is broken. In the second case
  * the callers ask again. */
 static void review_agreement(struct pending_barrier *pending, const struct group *group)
 {
-    if (pending->call_count == group->size || !group_can_agree(group))
+    if (pending->call_count == group->size || group->state == GROUP_BROKEN)
         decide_barrier(pending, STATUS_OK);
 }
 

@@ -18,18 +18,11 @@ enum group_call_kind {
     GROUP_CALL_FREEZE,
     GROUP_CALL_AGREE, /* on a view: waits for all members, however many they become */
     GROUP_CALL_KINDS, /* that the master counts */
-    GROUP_CALL_TRY,   /* a barrier that only rounds can pass */
-    /* The same for a barrier whose rounds the tasks have begun. Their receipts were to travel in
-     * those rounds, so the master may count only the calls that the tasks make next. */
+    /* A barrier that only rounds can pass, since the tasks have begun them. Their receipts were to
+     * travel in those rounds, so the master may count only their next calls. */
     GROUP_CALL_VERDICT = WIRE_BARRIER_VERDICT
 };
 enum { GROUP_AGREE_COUNT = INT32_MAX }; /* never reached */
-
-/* True if a GROUP_CALL_AGREE of all members gives them a view. */
-static inline bool group_can_agree(const struct group *group)
-{
-    return group->state != GROUP_BROKEN && group_is_viewing(group);
-}
 
 enum pending_state {
     PENDING_COUNTING,

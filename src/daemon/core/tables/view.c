@@ -35,7 +35,6 @@ int view_open(struct group *group, uint64_t number)
     view->number = number;
     view->since = since;
     view->state = VIEW_OPEN;
-    view->is_shared = group_is_viewing(group);
     for (size_t i = 0; i < view->count; i++) {
         const uint32_t host = tid_host_number(group->seats[i].tid);
         view->tids[i] = group->seats[i].tid;
@@ -71,33 +70,21 @@ void view_host_gone(struct view *view, uint32_t number)
 
 /* ---- snapshots ---- */
 
-int view_save(const struct group *group, struct arena *arena, struct wire_view *record)
+struct wire_view view_save(const struct view *view)
 {
-    const struct view *view = &group->view;
-    uint8_t *viewing = arena_calloc(arena, group->seat_count, sizeof(*viewing));
-    if (!viewing)
-        return -1;
-    for (size_t i = 0; i < group->seat_count; i++)
-        viewing[i] = group->seats[i].is_viewing;
-    *record = (struct wire_view){.number = view->number,
-                                 .since = view->since,
-                                 .state = (uint8_t)view->state,
-                                 .is_shared = view->is_shared,
-                                 .tids = {view->count, view->tids},
-                                 .hosts = {view->host_count, view->hosts},
-                                 .viewing = {viewing, group->seat_count}};
-    return 0;
+    return (struct wire_view){.number = view->number,
+                              .since = view->since,
+                              .state = (uint8_t)view->state,
+                              .tids = {view->count, view->tids},
+                              .hosts = {view->host_count, view->hosts}};
 }
 
 int view_restore(struct group *group, const struct wire_view *record)
 {
     struct view *view = &group->view;
-    if (record->viewing.length != group->seat_count || record->state > VIEW_CLOSING ||
-        record->tids.count > group->seat_count ||
+    if (record->state > VIEW_CLOSING || record->tids.count > group->seat_count ||
         record->hosts.count > MIN_OF(record->tids.count, HOST_NUMBER_MAX))
         return -1;
-    for (size_t i = 0; i < group->seat_count; i++)
-        group_set_viewing(group, i, record->viewing.data[i] && group->seats[i].tid);
     if (!record->number)
         return 0;
     if (make_room(view, record->tids.count) < 0)
@@ -105,7 +92,6 @@ int view_restore(struct group *group, const struct wire_view *record)
     view->number = record->number;
     view->since = record->since;
     view->state = (enum view_state)record->state;
-    view->is_shared = record->is_shared;
     view->host_count = record->hosts.count;
     for (size_t i = 0; i < view->count; i++)
         view->tids[i] = record->tids.items[i];

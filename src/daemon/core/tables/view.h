@@ -25,7 +25,6 @@ struct view {
     uint64_t number; /* 0 = there was none */
     uint64_t since;  /* the first view after the last join or leave; 0 = none yet */
     enum view_state state;
-    bool is_shared; /* the libraries of all its members know views */
     uint32_t *tids; /* by instance; 0 = free */
     size_t count;
     uint32_t *hosts; /* the numbers of their hosts; 0 = a removed host */
@@ -41,8 +40,8 @@ void view_outdate(struct view *view);
 int view_place(const struct view *view, uint32_t number);
 void view_host_gone(struct view *view, uint32_t number);
 
-/* As groups_save() and groups_restore(), also for the seats' |is_viewing|. */
-int view_save(const struct group *group, struct arena *arena, struct wire_view *record);
+/* As groups_save() and groups_restore(). */
+struct wire_view view_save(const struct view *view);
 int view_restore(struct group *group, const struct wire_view *record);
 
 #endif

@@ -168,9 +168,8 @@ void enrol_request(struct node *node, struct conn *conn, const struct message *m
         task->pid = conn->pid;
     task->conn = conn;
     conn->task = task;
-    conn->protocol = enrol->version;
-    conn->is_timed = node->time.monotonic_ns && conn->protocol >= PROTOCOL_TASK_TIMES &&
-                     !conn->is_far && enrol->signature == node->config.signature;
+    conn->is_timed =
+        node->monotonic_ns && !conn->is_far && enrol->signature == node->config.signature;
     life_advance(node, task, TASK_ENROLS);
     node_log(node, LOG_LEVEL_DEBUG, "task t%x: enrolled, pid %u", task->tid, task->pid);
     share_begin(node, conn, enrol->signature);

@@ -75,12 +75,10 @@ static enum share_side side_of(const struct conn *conn, const struct conn *other
     return map_get_flags(&conn->sharing, other->id);
 }
 
-/* True if both read the same clock, and are on this machine or on the same compute node. */
+/* True if both are on this machine or on the same compute node. */
 static bool are_together(const struct conn *conn, const struct conn *other)
 {
     const struct child *child = conn->task->child, *second = other->task->child;
-    if (conn_reads_counter(conn) != conn_reads_counter(other))
-        return false;
     if (child && second && child->proxy && second->proxy && child->proxy != second->proxy)
         return false; /* as on the CM-5, groups talk through the daemon */
     return conn->is_far == other->is_far &&

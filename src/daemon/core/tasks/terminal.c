@@ -12,14 +12,9 @@
 enum { NOTE_BYTES = 2048, QUOTED_BYTES_MAX = 600, HOPS_MAX = 64, TOLD_MAX = 4096 };
 enum { SIGNAL_ILLEGAL = 4, EXIT_CANNOT_EXECUTE = 126, EXIT_NOT_FOUND = 127 };
 
-/* An older library knows no TM_NOTE, but prints the text of TM_SUSPENDED. */
 static void show_line(struct node *node, struct conn *conn, const char *text)
 {
-    const struct message note = {.type = TM_NOTE, .tm_note = {text}};
-    const struct message older = {.type = TM_SUSPENDED,
-                                  .tm_suspended = {node->suspension.is_on, text}};
-    if (conn)
-        node_answer(node, conn, conn->protocol >= PROTOCOL_TASK_PROGRAMS ? &note : &older);
+    node_answer(node, conn, &(struct message){.type = TM_NOTE, .tm_note = {text}});
 }
 
 /* Returns true if |task| has not got |text| before, and remembers the text. */

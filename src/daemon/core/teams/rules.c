@@ -104,7 +104,6 @@ static int form_group(struct teams *teams, struct team *team)
             return 0;
         }
         group = group_find(teams->groups, team->name);
-        group_set_viewing(group, i, true);
     }
     CHECK(group);
     group->state = GROUP_FROZEN;

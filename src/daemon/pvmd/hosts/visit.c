@@ -11,7 +11,6 @@
 #include "os/clock.h"
 #include "os/fds.h"
 #include "os/unixsock.h"
-#include "pvmd/common/arch.h"
 #include "settings/settings.h"
 #include "wire/frame.h"
 #include "wire/msgs.h"
@@ -98,13 +97,12 @@ static bool exchange_request(struct visit *visit, struct message request, enum m
     return false;
 }
 
+/* It names no data signature, so that the daemon sends no timed frames. */
 static bool enrol_visitor(struct visit *visit)
 {
-    const struct message request = {.type = TM_ENROL,
-                                    .tm_enrol = {.version = PROTOCOL_VERSION,
-                                                 .signature = arch_signature(),
-                                                 .pid = (uint32_t)getpid(),
-                                                 .name = TASK_NAME}};
+    const struct message request = {
+        .type = TM_ENROL,
+        .tm_enrol = {.version = PROTOCOL_VERSION, .pid = (uint32_t)getpid(), .name = TASK_NAME}};
     if (!exchange_request(visit, request, TM_ENROLLED, OWN_HOST_NS))
         return false;
     visit->host_tid = tid_of_host(tid_host_number(visit->answer.tm_enrolled.tid));

@@ -103,8 +103,7 @@ static void step_core(struct daemon *daemon, const struct event *happened)
 {
     struct event event = *happened;
     event.now_ns = clock_now_ns();
-    event.time = (struct order_time){(uint64_t)clock_read_ns(CLOCK_MONOTONIC),
-                                     clock_read_counter()};
+    event.monotonic_ns = (uint64_t)clock_read_ns(CLOCK_MONOTONIC);
     event.wall_clock_us = clock_wall_us();
     if (event.now_ns >= daemon->lease_until_ns && !daemon->expiry_is_reported) {
         /* The daemon may have been stopped. The core must see the expiry before any other event. */

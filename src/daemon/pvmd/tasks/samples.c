@@ -44,7 +44,7 @@ static uint64_t read_cpu_ns(const struct sample *sample, uint32_t pid)
     return pid && proctable_cpu_ns((pid_t)pid, &cpu_ns) ? cpu_ns : sample->cpu_ns;
 }
 
-/* Returns the number of messages. An older library counts none, so nothing is reported. */
+/* Returns the number of messages. */
 static uint64_t report_sent(const struct sent_counters *sent, struct strbuf *record)
 {
     struct sent_counter total = {0};

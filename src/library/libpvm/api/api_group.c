@@ -48,35 +48,18 @@ static int begin_group_call(const char *name)
     return name && *name ? guard_enter(TID_CONTEXT_GROUPS, false) : PvmNullGroup;
 }
 
-static bool daemon_has_views(void)
-{
-    return client_identity(task_client())->protocol >= PROTOCOL_TASK_VIEWS;
-}
-
-static int join_group(const char *name, bool is_viewing)
+int pvmi_group_join(const char *name)
 {
     struct message request = {.type = TM_JOINGROUP, .tm_joingroup = {.name = name}};
     lock_enter();
     int status = begin_group_call(name);
     if (status == 0)
         status = task_before_report();
-    if (status == 0 && is_viewing && daemon_has_views())
-        request = (struct message){.type = TM_JOIN_VIEWING, .tm_join_viewing = {.name = name}};
     if (status == 0)
         status = task_done(api_request(&request));
     if (status >= 0) /* for pvmi_group_spelt(), whose callers fail without it */
         (void)held_view_make(task_client(), name);
     return leave_quietly(status);
-}
-
-int pvmi_group_join(const char *name)
-{
-    return join_group(name, false);
-}
-
-int pvmi_group_join_viewing(const char *name)
-{
-    return join_group(name, true);
 }
 
 size_t pvmi_group_spelt(const char *text, size_t size)
@@ -148,9 +131,7 @@ int pvmi_group_split(const char *parent, const char *name, const int *tids, int 
     struct message request = {.type = TM_SPLIT, .tm_split = {.parent = parent, .name = name}};
     request.tm_split.tids = (struct wire_u32s){(size_t)count, (const uint32_t *)tids};
     lock_enter();
-    int status = begin_group_call(parent);
-    if (status == 0 && client_identity(task_client())->protocol < PROTOCOL_TASK_SPLITS)
-        status = PvmBadVersion;
+    const int status = begin_group_call(parent);
     return leave_quietly(status < 0 ? status : task_done(api_request(&request)));
 }
 
@@ -435,8 +416,6 @@ static int ask_view(const char *name, enum wire_view_call kind, uint64_t number,
 {
     struct message request = {.type = TM_VIEW};
     *answer = (struct message){.type = TM_DONE};
-    if (!daemon_has_views())
-        return 0;
     request.tm_view = (struct wire_tm_view){
         .name = name, .kind = (uint8_t)kind, .number = number, .could_meet = could_meet()};
     const int status = task_answer(api_request(&request), answer);
@@ -491,8 +470,6 @@ static int agree_on_view(const char *name, struct pvmi_view *view)
     held = held_view_find(task_client(), name);
     if (held && !client_group_is_frozen(&held->info))
         held_view_clear(held);
-    else if (status == 0)
-        return show_held_view(name, view);
     return status == PvmNoGroup ? explain_no_group(name) : status;
 }
 
@@ -501,40 +478,6 @@ int pvmi_group_agree(const char *name, struct pvmi_view *view)
     lock_enter();
     const int status = begin_group_call(name);
     return leave_quietly(status < 0 ? status : agree_on_view(name, view));
-}
-
-static int try_view(const char *name, uint64_t kind, struct pvmi_view *view)
-{
-    struct message answer;
-    struct held_view *held = held_view_make(task_client(), name);
-    if (!held)
-        return PvmNoMem;
-    const uint64_t stamp = ++held->tries + kind * UINT64_C(0x9e3779b97f4a7c15);
-    const int status = ask_view(name, WIRE_VIEW_TRY, stamp, &answer);
-    if (status <= 0 || answer.type != TM_VIEWED)
-        return status <= 0 ? status : PvmBadMsg;
-    const struct wire_group_info info = viewed_members(name, &answer.tm_viewed);
-    const int shown = show_view(&info, answer.tm_viewed.number, view);
-    last.source = NULL;
-    return shown;
-}
-
-int pvmi_group_try(const char *name, uint64_t kind, struct pvmi_view *view)
-{
-    lock_enter();
-    int status = begin_group_call(name);
-    if (status == 0)
-        status = try_view(name, kind, view);
-    return leave_quietly(status == PvmNoMem ? task_abandon() : status); /* the others may go on */
-}
-
-void pvmi_group_skip(const char *name)
-{
-    lock_enter();
-    struct held_view *held = task_tid() ? held_view_make(task_client(), name) : NULL;
-    if (held)
-        held->tries++;
-    lock_leave();
 }
 
 /* ---- roll calls ---- */
@@ -638,8 +581,6 @@ int pvmi_group_former_root(const char *name, int instance, int tag)
 {
     struct roll roll = {0};
     lock_enter();
-    if (client_identity(task_client())->protocol < ROLL_TASK_PROTOCOL)
-        return leave_quietly(0);
     int status = ask_roll(name, PVMI_TAKING_ROOT, tag, &roll);
     if (status == 0 && (size_t)instance < roll.count) {
         roll_narrow(&roll, (size_t)instance);
@@ -662,7 +603,7 @@ int pvmi_group_noted_size(const char *name)
     return leave_quietly(roll_noted_size(task_client(), name));
 }
 
-int pvmi_group_check(const char *name)
+int pvmi_group_check_roll(const char *name)
 {
     struct pvmi_group group;
     struct pvmi_roll roll = {0};
@@ -750,10 +691,6 @@ int pvmi_part_find_tag(int tid, int group)
 {
     lock_enter();
     return api_unlock(task_tid() ? parts_find_tag(task_client(), tid, -1, group) : -1);
-}
-
-void pvmi_group_collect(const char *name)
-{
 }
 
 static int list_groups(struct pvmi_group **groups)

@@ -48,8 +48,7 @@ static void explain_host(const char *name, enum reason_code code, const char *re
 static void send_agent_socket(void)
 {
     struct message message = {.type = TM_AGENT, .tm_agent = {getenv("SSH_AUTH_SOCK")}};
-    if (message.tm_agent.socket && *message.tm_agent.socket &&
-        client_identity(task_client())->protocol >= PROTOCOL_TASK_AGENTS)
+    if (message.tm_agent.socket && *message.tm_agent.socket)
         (void)api_request(&message); /* without memory the add fails too */
 }
 

@@ -593,11 +593,6 @@ int pvmi_group_take(int tid, int tag, void *bytes, size_t room)
     return api_unlock(status ? status : take_part(tid, tag, bytes, room));
 }
 
-int pvmi_group_lend(int tid, int tag, const struct pvmi_body *body)
-{
-    return 0;
-}
-
 int pvmi_group_flush(void)
 {
     lock_enter();
@@ -605,12 +600,7 @@ int pvmi_group_flush(void)
     return api_unlock(task_tid() ? poll_for_handlers(task_flush()) : PvmSysErr);
 }
 
-int pvmi_group_give_far(int tid, int tag, const struct pvmi_body *body)
-{
-    return 0;
-}
-
-int pvmi_group_recv(int tid, int tag, const struct pvmi_body *body)
+int pvmi_group_recv(int tid, int tag)
 {
     lock_enter();
     return api_unlock(receive_message(tid, tag, TASK_FOREVER));
@@ -630,7 +620,7 @@ int pvmi_group_recv_into(int tid, int tag, uint8_t head_bytes, void *items, size
 
 #define PATIENCE_NS INT64_C(3000000000)
 
-_Static_assert((int)PVMI_VERDICT == (int)PART_VERDICT && (int)PVMI_REFUSAL == (int)PART_REFUSAL &&
+_Static_assert((int)PVMI_VERDICT == (int)PART_VERDICT &&
                    (int)PVMI_ROOT_SHIFT == (int)PART_ROOT_SHIFT,
                "the client knows these bits of a stamp");
 
@@ -657,11 +647,6 @@ HOT FLATTEN int pvmi_part_give(int tid, int tag, unsigned stamp, const void *byt
     return api_unlock(give_near(tid, tag, stamp, bytes, length));
 }
 
-int pvmi_part_lend(const struct pvmi_part *part, const struct pvmi_body *body)
-{
-    return 0;
-}
-
 static int search_near_part(struct client *client, const struct receive *call)
 {
     return parts_take_near(client, call->part, call->want.memory, call->want.memory_bytes);
@@ -684,18 +669,12 @@ static NOINLINE int take_queued_part(int tid, int tag, int group, void *bytes, s
     return status == PvmBadMsg ? 0 : status;
 }
 
-HOT FLATTEN int pvmi_part_take_for_root(int tid, int tag, int group, void *bytes, size_t room,
-                                        unsigned *stamp)
+HOT FLATTEN int pvmi_part_take(int tid, int tag, int group, void *bytes, size_t room,
+                               unsigned *stamp)
 {
     lock_enter();
     const int length = (int)fast_take_part(tid, tag, group, bytes, room, stamp);
     return api_unlock(length ? length : take_queued_part(tid, tag, group, bytes, room, stamp));
-}
-
-COLD int pvmi_part_take(int tid, int tag, int group, void *bytes, size_t room, unsigned *stamp)
-{
-    *stamp = 0;
-    return pvmi_part_take_for_root(tid, tag, group, bytes, room, stamp);
 }
 
 static int search_any_part(struct client *client, const struct receive *call)
@@ -703,32 +682,32 @@ static int search_any_part(struct client *client, const struct receive *call)
     return parts_receive(client, call->part);
 }
 
-static int receive_part(struct part_id *id, bool is_doubtful)
+static int receive_part(struct part_id *id)
 {
     struct receive call = {.search = search_any_part,
                            .want = {.tid = id->tid, .tag = id->tag, .context = TID_CONTEXT_GROUPS},
                            .timeout_ns = TASK_FOREVER,
                            .part = id};
-    if (is_doubtful && (id->stamp & PART_VERDICT || !parts_are_stamped(task_client(), id->tid)))
+    if (id->stamp & PART_VERDICT)
         call.timeout_ns = PATIENCE_NS * settings_number_or(SETTING_PVM_PATIENCE, 1);
     return receive_by(&call);
 }
 
-int pvmi_part_recv(struct pvmi_part *part, const struct pvmi_body *body, int is_doubtful)
+int pvmi_part_recv(struct pvmi_part *part)
 {
     struct part_id id = id_of(part);
     lock_enter();
-    const int mid = task_tid() ? receive_part(&id, is_doubtful) : PvmSysErr;
+    const int mid = task_tid() ? receive_part(&id) : PvmSysErr;
     part->stamp = id.stamp;
     return api_unlock(mid);
 }
 
-int pvmi_part_forgo(struct pvmi_part *part, int is_hidden)
+int pvmi_part_forgo(struct pvmi_part *part)
 {
     struct part_id id = id_of(part);
     lock_enter();
     const bool has_come = task_tid() && task_pump() != PvmSysErr &&
-                          parts_forgo(task_client(), &id, is_hidden);
+                          parts_forgo(task_client(), &id);
     task_update_fd();
     part->stamp = id.stamp;
     return api_unlock(has_come);

@@ -398,13 +398,6 @@ int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, 
                            spawn_tasks(file, argv, flags, where, count, tids, variables));
 }
 
-int pvmi_has_programs(void)
-{
-    lock_enter();
-    return api_unlock(task_enrol() == 0 &&
-                      client_identity(task_client())->protocol >= PROTOCOL_TASK_PROGRAMS);
-}
-
 static int ask_for_program(struct pvmi_program *program, const char *file, int origin,
                            char **variables)
 {

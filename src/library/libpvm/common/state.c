@@ -53,8 +53,7 @@ static COLD bool create_client(void)
 {
     const struct client_config config = {.signature = client_signature_native(),
                                          .show_waiting = show_waiting,
-                                         .skips_fences = !settings_is_on(SETTING_PVM_HOST_ORDER),
-                                         .wants_reasons = true};
+                                         .skips_fences = !settings_is_on(SETTING_PVM_HOST_ORDER)};
     routes.client = client_create(&config);
     if (!routes.client)
         return false;

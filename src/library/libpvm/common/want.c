@@ -94,8 +94,7 @@ void want_answer(struct client *client)
                 .left_ns = left_ns(noted, now_ns)};
     }
     for (size_t i = 0; i < wants.question_count; i++) {
-        if (wants.questions[i] & WIRE_QUESTION_TAKES_UNREAD)
-            tell_unread(client, wants.questions[i]);
+        tell_unread(client, wants.questions[i]);
         answer.tm_wants.question = wants.questions[i];
         /* If either fails, the task appears to be running. */
         if (client_tell_tallies(client, wants.questions[i]) >= 0)

@@ -160,8 +160,6 @@ static int join_peer(struct pair *pair, const struct wire_tm_peer *peer, int *fd
     }
     if (pair->peer.header->is_extended)
         shm_pair_extend(pair->shm);
-    pair->promises = pair->peer.header->promises;
-    pair->route.is_current = pair->peer.header->is_current;
     return 0;
 }
 

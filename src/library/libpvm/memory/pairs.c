@@ -60,7 +60,7 @@ int pairs_open_segment(void)
     shm_ready_init(&pairs.ready, pairs.own.inbox, pairs.own.header);
     route_set_open(ROUTE_SHM, true);
     pairs.has_socket_flag = !broker_is_used();
-    pairs.own.header->is_extended = pairs.own.header->is_current = 1;
+    pairs.own.header->is_extended = 1;
     pairs.own.header->only_unpacks = 1;
     client_move_counters(routes.client, &pairs.own.header->sent);
     wait_set_own_doorbell(pairs.own.doorbell);

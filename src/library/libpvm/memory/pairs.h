@@ -43,7 +43,6 @@ struct pair {
     bool owes;       /* loans were received since the last idle time */
     bool is_unsettled; /* it is in pairs.unsettled */
     bool has_desc; /* |desc| was received, and the client has not taken it yet */
-    bool promises; /* the peer has an older library, which announces its multicasts */
     struct msg_desc desc;
     uint64_t time; /* of the last message taken */
     uint32_t signalled; /* for shm_doorbell_must_signal() */

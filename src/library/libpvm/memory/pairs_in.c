@@ -85,16 +85,6 @@ int pair_take(struct pair *pair, int most)
     return take_until(pair, most, UINT64_MAX);
 }
 
-static uint64_t promised_time(const struct pair *pair)
-{
-    return pair->promises && !pair->is_bad ? shm_pair_promised(pair->shm) : 0;
-}
-
-static bool has_open_promise(const struct pair *pair)
-{
-    return promised_time(pair) > pair->time;
-}
-
 static inline bool has_input(const struct pair *pair)
 {
     return UNLIKELY(pair->has_desc) ? !pair_is_dealing(pair) : shm_pair_has_input(pair->shm);
@@ -127,7 +117,7 @@ static void cool_pair(struct pair *pair)
 {
     pair->quiet = 0;
     shm_ready_remove(&pairs.ready, pair->index);
-    if (pair->has_desc || has_input(pair) || has_open_promise(pair))
+    if (pair->has_desc || has_input(pair))
         shm_ready_add(&pairs.ready, pair->index);
 }
 
@@ -232,7 +222,7 @@ NOINLINE bool pair_has_rival(const struct pair *pair)
         struct pair *other = pair_of_index(i);
         if (other == pair)
             continue;
-        if (!other || !other->has_route || has_input(other) || has_open_promise(other))
+        if (!other || !other->has_route || has_input(other))
             return true;
         count_empty_poll(other);
     }
@@ -301,19 +291,15 @@ uint64_t pairs_daemon_horizon(void)
     return is_awaited(promised, MAX_OF(task_conn.time, by_pair)) ? promised - 1 : UINT64_MAX;
 }
 
-/* The promise is read before the ring, since the next multicast of the peer overwrites it. */
-static int sweep_pair(struct pair *pair, uint64_t until, uint64_t *horizon)
+static int sweep_pair(struct pair *pair, uint64_t until)
 {
-    const uint64_t promised = promised_time(pair);
     int taken = 0, more = 0;
-    /* An older daemon gives no times, so nothing would end a flood from it. */
+    /* Nothing would end a flood of messages that have no times. */
     while (has_input(pair) && (more = take_until(pair, POLL_EACH_MAX, until)) > 0) {
         taken = 1;
         if (pair->time == 0)
             break;
     }
-    if (promised > pair->time)
-        *horizon = MIN_OF(*horizon, promised - 1);
     return more < 0 ? more : taken;
 }
 
@@ -325,7 +311,7 @@ int pairs_sweep(uint64_t *horizon)
     shm_ready_collect(&pairs.ready);
     READY_EACH(i) {
         struct pair *pair = pair_of_index(i);
-        const int taken = pair ? sweep_pair(pair, until, horizon) : 0;
+        const int taken = pair ? sweep_pair(pair, until) : 0;
         if (taken < 0)
             return taken;
         came |= taken > 0;

@@ -25,8 +25,6 @@
 
 enum { GUESTS_MAX = 64, HEAD_START_NS = 300 * 1000 * 1000 };
 
-/* As the network of an invitation, which older libraries leave empty and ignore. */
-#define ASKS_CLOCK "clock"
 
 /* An accepted connection whose preamble is incomplete. */
 struct guest {
@@ -184,7 +182,7 @@ static size_t list_node_addresses(struct wire_address *addresses, uint16_t port)
 
 static int connect_invite(struct direct *route, struct wire_tm_invite *invite)
 {
-    static struct wire_address addresses[ADDRESSES_MAX + 1]; /* until the invitation is packed */
+    static struct wire_address addresses[ADDRESSES_MAX]; /* until the invitation is packed */
     struct direct_secret *secret = &route->secret;
     uint16_t port;
     secret->crypto = sealing(NULL);
@@ -200,15 +198,12 @@ static int connect_invite(struct direct *route, struct wire_tm_invite *invite)
     const size_t count = tids_are_nodes(route->tid, task_tid())
                              ? list_node_addresses(addresses, port)
                              : list_host_addresses(addresses, port);
-    addresses[count] = (struct wire_address){0}; /* invitation.is_current */
     memcpy(invite->key.bytes, secret->key, sizeof(secret->key));
     route->is_alike = false;
-    route->asked_clock = false;
-    invite->network = ASKS_CLOCK;
     invite->name = own_signature();
     invite->seal = (uint8_t)secret->mode;
     invite->cipher = secret->crypto ? secret->crypto->cipher_name : "";
-    invite->addresses.count = count + 1;
+    invite->addresses.count = count;
     invite->addresses.items = addresses;
     return 0;
 }
@@ -400,8 +395,6 @@ static void connect_call(struct direct *route, const struct invitation *invitati
     const struct wire_bytes own = own_signature();
     route->is_alike = invitation->name_length == own.length &&
                       memcmp(invitation->name, own.data, own.length) == 0;
-    route->asked_clock = strcmp(invitation->network, ASKS_CLOCK) == 0;
-    route->base.is_current = invitation->is_current;
     route->secret.crypto = sealing(invitation->cipher);
     route->secret.mode = invitation->seal;
     memcpy(route->secret.key, invitation->key, sizeof(invitation->key));

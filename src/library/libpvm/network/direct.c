@@ -80,6 +80,7 @@ static void read_offer(struct invitation *invitation, const struct wire_tm_invit
     invitation->id = invite->id;
     invitation->seen = invite->seen;
     invitation->is_back = invite->is_back;
+    invitation->reason = invite->reason <= DIRECT_OFTEN ? invite->reason : DIRECT_OFTEN;
     invitation->seal = invite->seal <= SEAL_OFF ? (enum seal_mode)invite->seal : SEAL_ENCRYPT;
     memcpy(invitation->key, invite->key.bytes, sizeof(invitation->key));
     str_copy(invitation->cipher, sizeof(invitation->cipher), invite->cipher);
@@ -93,21 +94,11 @@ static void read_offer(struct invitation *invitation, const struct wire_tm_invit
         invitation->addresses[invitation->address_count] = *address;
         invitation->addresses[invitation->address_count++].ip.data = ip;
     }
-    const size_t count = invite->addresses.count;
-    invitation->is_current = count > 0 && invite->addresses.items[count - 1].ip.length == 0;
     str_copy(invitation->network, sizeof(invitation->network), invite->network);
     if (invite->name.length > 0 && invite->name.length <= sizeof(invitation->name)) {
         memcpy(invitation->name, invite->name.data, invite->name.length);
         invitation->name_length = invite->name.length;
     }
-}
-
-static enum direct_reason unpack_reason(struct client *client)
-{
-    int reason;
-    if (client_unpack(client, CLIENT_INT, &reason, 1, 1) < 0)
-        return DIRECT_ASKED;
-    return reason == DIRECT_MUCH ? DIRECT_MUCH : DIRECT_OFTEN;
 }
 
 /* Runs inside the client layer, so it only queues the invitation for direct_flush(). */
@@ -127,7 +118,6 @@ void direct_message(struct client *client, int source)
         invitation->tid = source;
         if (message.type == TM_INVITE) {
             read_offer(invitation, &message.tm_invite);
-            invitation->reason = unpack_reason(client);
         } else {
             invitation->id = message.tm_decline.id;
             invitation->again = message.tm_decline.again;
@@ -142,14 +132,6 @@ void direct_message(struct client *client, int source)
 }
 
 /* ---- how others reach this task ---- */
-
-/* Two entries without an ip, at the end of the list, are the first and the last port. */
-static struct ports read_ports(const struct wire_address_list *list)
-{
-    if (list->count < 2 || list->items[list->count - 2].ip.length != 0)
-        return (struct ports){0};
-    return (struct ports){list->items[list->count - 2].port, list->items[list->count - 1].port};
-}
 
 /* Asks the daemon once for this host's addresses. Returns true when they are known. */
 static bool is_home_known(void)
@@ -173,7 +155,7 @@ static bool is_home_known(void)
                                               .network = ""};
         directs.home = (struct invitation){0};
         read_offer(&directs.home, &invite);
-        directs.ports = read_ports(&invite.addresses);
+        directs.ports = (struct ports){answer.tm_reached.first_port, answer.tm_reached.last_port};
         directs.is_reach_known = true;
     }
     arena_fini(&arena);

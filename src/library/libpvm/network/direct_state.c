@@ -78,37 +78,30 @@ void direct_count_unsent(struct direct *route, bool is_unsent)
 
 /* ---- invitations ---- */
 
-struct letter {
-    struct wr wr;
-    int reason; /* follows the message, where older libraries do not look */
-};
-
 static int pack_letter(struct client *client, void *argument)
 {
-    const struct letter *letter = argument;
-    const int length = (int)letter->wr.length;
+    const struct wr *letter = argument;
+    const int length = (int)letter->length;
     int status = client_pack(client, CLIENT_INT, &length, 1, 1);
     if (status >= 0)
-        status = client_pack(client, CLIENT_BYTE, letter->wr.bytes, length, 1);
-    if (status >= 0 && letter->reason != DIRECT_ASKED)
-        status = client_pack(client, CLIENT_INT, &letter->reason, 1, 1);
+        status = client_pack(client, CLIENT_BYTE, letter->bytes, length, 1);
     return status;
 }
 
 /* Sends through the daemons. A failure has the same effect as a peer that never answers. */
-static void invitation_send(int tid, const struct message *message, enum direct_reason reason)
+static void invitation_send(int tid, const struct message *message)
 {
-    struct letter letter = {.reason = (int)reason};
-    message_encode(&letter.wr, message);
-    if (!letter.wr.bad)
+    struct wr letter = {0};
+    message_encode(&letter, message);
+    if (!letter.bad)
         internal_send(&tid, 1, TAG_CONTROL_DIRECT, pack_letter, &letter);
-    wr_fini(&letter.wr);
+    wr_fini(&letter);
 }
 
 void direct_decline(int tid, uint64_t id, bool again)
 {
     const struct message message = {.type = TM_DECLINE, .tm_decline = {.id = id, .again = again}};
-    invitation_send(tid, &message, DIRECT_ASKED);
+    invitation_send(tid, &message);
 }
 
 /* ---- actions ---- */
@@ -158,7 +151,8 @@ static int invite(struct direct *route, bool is_back)
     }
     route->side = DIRECT_CALLED;
     message.tm_invite.id = secret->id;
-    invitation_send(route->tid, &message, route->reason);
+    message.tm_invite.reason = (uint8_t)route->reason;
+    invitation_send(route->tid, &message);
     client_watch(routes.client, route->tid);
     return 0;
 }

@@ -22,7 +22,6 @@ struct invitation {
     int tid;
     bool is_offer; /* TM_INVITE */
     bool is_back;  /* its sender could not connect to us */
-    bool is_current; /* its last address is empty, as since 4.3.0 */
     bool again;    /* TM_DECLINE: a new invitation is allowed */
     enum direct_reason reason;
     uint64_t id;
@@ -121,7 +120,6 @@ struct direct {
     bool is_out_lost; /* the next flush raises LIFE_OUT_LOST */
     bool sent_bye, got_bye;
     bool is_alike;       /* the peer's invitation named this task's data format */
-    bool asked_clock;    /* the peer's invitation asked for RECORD_CLOCK */
     bool has_sent_long;  /* so the kernel has measured the link */
     bool has_landed;     /* the last message of this read is in the posted buffer */
     bool has_read;       /* bytes have come since |quiet_at_ns| was set */

@@ -88,11 +88,9 @@ static void acknowledge_messages(struct direct *route, bool at_once)
         stream_push(route);
 }
 
-/* The inviter learns from the first RECORD_CLOCK that its peer knows this record too. */
 static void send_clock(struct direct *route)
 {
-    if (route->asked_clock || route->in.sent_ns)
-        direct_out_clock(&route->out, clock_read_ns(CLOCK_REALTIME));
+    direct_out_clock(&route->out, clock_read_ns(CLOCK_REALTIME));
 }
 
 int stream_send(struct client_route *base, const struct msg_desc *desc)
@@ -141,7 +139,7 @@ int stream_resend(struct direct *route, bool all)
 {
     if (!route->out.bytes)
         return 0;
-    if (!all && route->base.is_current)
+    if (!all)
         direct_out_split(&route->out, stranded_bytes(route->writing.fd), send_rest, route);
     const int status = direct_out_divert(&route->out, all, direct_send_again, route);
     direct_count_unsent(route, !direct_out_is_idle(&route->out));
@@ -215,7 +213,6 @@ static int take_record(struct direct *route, enum direct_in_result result)
             acknowledge_messages(route, true);
         break;
     case DIRECT_IN_ACK:
-        route->base.is_current |= route->in.is_current;
         if (routes.posted)
             aim_at_posted_buffer(route);
         break;
@@ -382,7 +379,7 @@ void stream_send_ready(struct direct *route)
     pairs_open_segment();
     client_want_daemon_route(routes.client);
     direct_out_control(&route->out, RECORD_READY);
-    route->out.clock_flag = RECORD_CLOCK_CURRENT | (route->is_alike ? RECORD_CLOCK_ALIKE : 0);
+    route->out.clock_flag = route->is_alike ? RECORD_CLOCK_ALIKE : 0;
     send_clock(route);
     stream_push(route);
     socket_again(&route->reading);

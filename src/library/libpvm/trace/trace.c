@@ -25,7 +25,7 @@ _Static_assert(TRACE_EVENTS == TEV_MAX + 1 && TRACE_FIELDS == TEV_DID_MAX + 1 &&
 
 enum { KNOWN_ENTRY = 1, KNOWN_EXIT = 2 }; /* in pvmtevinfo[].desc_status */
 
-_Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS]; /* all 0 until the task has enrolled */
+_Atomic unsigned char pvmi_untraced[TRACE_EVENTS]; /* all 0 until the task has enrolled */
 
 static struct wr buffered;        /* buffered records, after a buffer mark */
 static struct wire_sink told; /* the sink that has received the event descriptions */
@@ -87,7 +87,7 @@ void trace_refresh(void)
         window_drop();
     for (int event = 0; event < TRACE_EVENTS; event++) {
         const bool is_off = task_tid() != 0 ? !is_on(event) : never_enrols(event);
-        atomic_store_explicit(&pvmi_trace_is_off[event], is_off, memory_order_relaxed);
+        atomic_store_explicit(&pvmi_untraced[event], is_off, memory_order_relaxed);
     }
 }
 

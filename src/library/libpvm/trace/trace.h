@@ -29,12 +29,12 @@ struct trace_call {
 };
 
 /* Indexed by event. Names with pvmi_ are exported for libgpvm3. */
-extern _Atomic unsigned char pvmi_trace_is_off[TRACE_EVENTS];
+extern _Atomic unsigned char pvmi_untraced[TRACE_EVENTS];
 
 /* These three need no lock. */
 static inline bool trace_is_off(enum trace_event event)
 {
-    return atomic_load_explicit(&pvmi_trace_is_off[event], memory_order_relaxed);
+    return atomic_load_explicit(&pvmi_untraced[event], memory_order_relaxed);
 }
 
 void pvmi_trace_enter(struct trace_call *call, enum trace_event event,
@@ -46,7 +46,7 @@ void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit);
 
 /* Takes mask, buffer size and options from the parent, after enrolment. */
 void trace_inherit(struct client *client);
-/* Recomputes pvmi_trace_is_off after the tid, the sink or the mask has changed. */
+/* Recomputes pvmi_untraced after the tid, the sink or the mask has changed. */
 void trace_refresh(void);
 /* Sends the buffered records and counts. May block. */
 void trace_flush(void);

@@ -375,9 +375,9 @@ static void test_hostfile_later(void)
     fake_machine(fake, 2);
     struct fake_task *c = fake_task(fake, 1, 0, 0);
     struct message answer = give_file(fake, c, 1, text);
-    EQUAL(answer.type, TM_DONE, "a library that asks for no reasons gets none");
     EQUAL(answer.tm_done.status, 2, "the hosts that were missing came");
-    answer = give_file(fake, c, 2 | WIRE_WAIT_WANTS_REASONS, text);
+    c->wants_reasons = true;
+    answer = give_file(fake, c, 2, text);
     OK(answer.type == TM_REASON && str_has_prefix(answer.tm_reason.text, "more:2: host \"nohost\""),
        "the master's reason reaches a task of another host");
     EQUAL(answer.tm_reason.code, REASON_HOST_NOT_ADDED, "with its code");

@@ -51,6 +51,7 @@ struct fake_task {
     int32_t parent;
     bool is_open;
     bool is_paused;
+    bool wants_reasons; /* else its TM_REASONs are dropped */
     bool takes_nothing;    /* it takes no frames */
     uint64_t untaken;
     enum frame_kind order[FAKE_ORDER_MAX]; /* kinds of what was written to it, oldest first */

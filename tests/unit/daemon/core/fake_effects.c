@@ -76,6 +76,8 @@ static void conn_got(struct fake *fake, int index, const struct effect *effect)
     if (!task || !task->is_open)
         return;
     if (effect->frame.kind == FRAME_CONTROL) {
+        if (effect->frame.body.data[1] == TM_REASON && !task->wants_reasons)
+            return;
         task->answers = realloc(task->answers, (task->answer_count + 1) * sizeof(*task->answers));
         task->answers[task->answer_count++] = slice_hold(effect->frame.body);
     } else {

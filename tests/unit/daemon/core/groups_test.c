@@ -15,14 +15,8 @@ static int32_t status_of(struct message answer)
 
 static int32_t join(struct fake *fake, struct fake_task *task, const char *name)
 {
-    struct message request = {.type = TM_JOIN_VIEWING, .tm_join_viewing = {.name = name}};
-    return status_of(fake_request(fake, task, &request));
-}
-
-static void join_as_released(struct fake *fake, struct fake_task *task, const char *name)
-{
     struct message request = {.type = TM_JOINGROUP, .tm_joingroup = {.name = name}};
-    fake_request(fake, task, &request);
+    return status_of(fake_request(fake, task, &request));
 }
 
 static int32_t leave(struct fake *fake, struct fake_task *task, const char *name)
@@ -169,15 +163,15 @@ static void test_refusals(void)
     struct fake_task *b = fake_task(fake, 0, 0, 0);
     call(fake, a, GROUP_CALL_BARRIER, 1);
     EQUAL(answered(fake, a), STATUS_NO_GROUP, "there is no such group");
-    join_as_released(fake, b, "g");
+    join(fake, b, "g");
     call(fake, a, GROUP_CALL_BARRIER, 1);
     EQUAL(answered(fake, a), STATUS_NOT_IN_GROUP, "for members only");
     call(fake, b, 9, 1);
     EQUAL(answered(fake, b), STATUS_BAD_PARAM, "a kind that is none");
     call(fake, b, GROUP_CALL_FREEZE, -1);
     struct message frozen = fake_answer(fake, b);
-    OK(frozen.type == TM_GROUPINFO && frozen.tm_groupinfo.groups.items[0].state == GROUP_FROZEN &&
-           frozen.tm_groupinfo.groups.items[0].tids.count == 1,
+    OK(frozen.type == TM_VIEWED && frozen.tm_viewed.state == GROUP_FROZEN &&
+           frozen.tm_viewed.tids.count == 1,
        "frozen, and told who is in it");
     call(fake, b, GROUP_CALL_FREEZE, -1);
     EQUAL(answered(fake, b), STATUS_DUP_GROUP, "once");
@@ -316,28 +310,6 @@ static void test_shm_barrier(void)
     fake_close(fake, tasks[2]);
     fake_run(fake);
     EQUAL(*shm_barriers, 0, "one is lost: closed");
-    fake_destroy(fake);
-}
-
-/* Libraries of 4.0.0 send 2, for which its daemons gave a large group another barrier. */
-static void test_released_libraries_get_the_usual_barrier(void)
-{
-    enum { MANY = 65 };
-    struct fake *fake = fake_create_unstarted();
-    struct fake_task *tasks[MANY];
-    fake->shares_memory = true;
-    fake_start(fake);
-    for (int i = 0; i < MANY; i++)
-        join(fake, tasks[i] = fake_task(fake, 0, 0, 0), "g");
-    for (int i = 0; i < MANY; i++) {
-        struct message request = {.type = TM_BARRIER};
-        request.tm_barrier =
-            (struct wire_tm_barrier){.wait = 500, .name = "g", .count = MANY, .could_meet = 2};
-        fake_ask(fake, tasks[i], &request);
-    }
-    fake_run(fake);
-    EQUAL(fake_answer(fake, tasks[0]).tm_shm_barrier.fds, 2, "the invitation has two descriptors");
-    EQUAL(status_of(fake_answer(fake, tasks[0])), 0, "then they pass");
     fake_destroy(fake);
 }
 
@@ -542,9 +514,7 @@ struct game {
 
 static void ask(struct game *game, int task, int32_t count)
 {
-    struct message request = {.type = TM_JOIN_VIEWING, .tm_join_viewing = {500, "g"}};
-    if (task == 0) /* the library of a release */
-        request = (struct message){.type = TM_JOINGROUP, .tm_joingroup = {500, "g"}};
+    struct message request = {.type = TM_JOINGROUP, .tm_joingroup = {500, "g"}};
     if (game->is_member[task]) {
         request.type = TM_BARRIER;
         request.tm_barrier = (struct wire_tm_barrier){.wait = 500, .name = "g", .count = count};
@@ -726,23 +696,6 @@ static void test_member_passes_and_leaves_before_its_host_is_lost(void)
     fake_destroy(fake);
 }
 
-static void test_barriers_of_a_released_library_stay_in_the_log(void)
-{
-    struct fake *fake = fake_create("");
-    struct fake_task *asker = fake_machine(fake, 3);
-    struct fake_task *b = fake_task(fake, 1, 0, 0);
-    struct fake_task *c = fake_task(fake, 2, 0, 0);
-    join(fake, b, "g");
-    join_as_released(fake, c, "g");
-    for (int i = 0; i < 2; i++) {
-        call(fake, b, GROUP_CALL_BARRIER, 2);
-        EQUAL(waiting_seen(fake, asker), 1, "the master counts it");
-        call(fake, c, GROUP_CALL_BARRIER, 2);
-        OK(answered(fake, b) == 0 && answered(fake, c) == 0, "both pass");
-    }
-    fake_destroy(fake);
-}
-
 int main(void)
 {
     TEST(test_members);
@@ -756,13 +709,11 @@ int main(void)
     TEST(test_master_is_lost);
     TEST(test_snapshot_in_place_of_the_answer);
     TEST(test_shm_barrier);
-    TEST(test_released_libraries_get_the_usual_barrier);
     TEST(test_shm_barrier_of_some);
     TEST(test_shm_barrier_is_left);
     TEST(test_barrier_in_rounds_that_does_not_fill);
     TEST(test_member_leaves_long_before_its_host_is_lost);
     TEST(test_member_passes_and_leaves_before_its_host_is_lost);
-    TEST(test_barriers_of_a_released_library_stay_in_the_log);
     TEST(test_call_among_tasks_sets_the_count);
     TEST(test_list);
     TEST(test_contexts);

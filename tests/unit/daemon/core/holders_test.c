@@ -79,7 +79,7 @@ static void test_release(void)
     struct message await = {.type = TM_AWAIT_HALT};
     fake_spawn(fake, a, 0, "", 2);
     drop(fake, a, HOLDERS_USERS, 0);
-    EQUAL(fake_request(fake, a, &await).tm_done.status, 1, "a task hears that the machine stays");
+    EQUAL(fake_request(fake, a, &await).type, TM_DONE, "a task hears that the machine stays");
     drop(fake, b, HOLDERS_USERS, index);
     OK(halts(fake, 0), "tasks that have released, and their children, do not hold");
     fake_destroy(fake);

@@ -218,20 +218,18 @@ static int32_t put_piece(struct mboxes *mboxes, uint32_t tid, uint32_t offset, c
 
 static void test_pieces(void)
 {
-    const uint32_t old_take = MBOX_ONE_PIECE | MBOX_READ_AND_DELETE | MBOX_WAIT_FOR_INFO;
+    const uint32_t take = MBOX_READ_AND_DELETE;
     struct mboxes m;
     mboxes_init(&m);
     put_piece(&m, ALICE, 0, "ab", 2);
     put_piece(&m, BOB, 0, "xy", 2);
     put_piece(&m, CAROL, 0, "12", 2);
-    SAME_TEXT(recv_text(&m, ALICE, 1, "long", 0, old_take), "", "half a message is no entry");
+    SAME_TEXT(recv_text(&m, ALICE, 1, "long", 0, take), "-32", "half a message is no entry");
     EQUAL(put_piece(&m, CAROL, 3, "4", 0), STATUS_BAD_PARAM, "a gap ends a put");
     EQUAL(put_piece(&m, ALICE, 2, "cd", 0), 0, "the first that is whole gets the place");
     EQUAL(put_piece(&m, BOB, 2, "z", 1), STATUS_DENIED, "the other learns it by its next piece");
     EQUAL(m.body_bytes, 4, "failed puts leave nothing");
-    EQUAL(mboxes_taken(&m, 101, 1)->status, STATUS_NO_MEM, "an old library that waited is refused");
-    SAME_TEXT(recv_text(&m, ALICE, 2, "long", 0, old_take), "-10", "also one that asks now");
-    SAME_TEXT(recv_text(&m, BOB, 3, "long", 0, 0), "abcd", "and neither has deleted the entry");
+    SAME_TEXT(recv_text(&m, BOB, 3, "long", 0, 0), "abcd", "the entry has all pieces");
     mboxes_fini(&m);
 }
 

@@ -166,7 +166,7 @@ static void test_shortage(void)
         fake_close(machine.fake, task);
     }
     EQUAL(task->tid, 0, "a task that reads nothing can hold all tids");
-    machine.master->last_wait |= WIRE_WAIT_WANTS_REASONS;
+    machine.master->wants_reasons = true;
     struct message told = fake_spawn(machine.fake, machine.master, 1,
                                      node_of(&machine, 1)->config.name, 1);
     while (told.type == TM_FORGET)

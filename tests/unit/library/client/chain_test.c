@@ -253,10 +253,10 @@ static void receive(int task, int source, int tag, int context)
 
 /* ---- runs ---- */
 
-static void open_route(int source, int receiver, bool is_current)
+static void open_route(int source, int receiver)
 {
     struct flow *flow = &world.flows[source][receiver];
-    flow->route = (struct client_route){.send = send_by_route, .is_current = is_current};
+    flow->route = (struct client_route){.send = send_by_route};
     flow->source = source;
     flow->receiver = receiver;
     if (source >= FAR) {
@@ -280,7 +280,7 @@ static void set_up(uint64_t seed)
     for (int source = 0; source < TASKS; source++)
         for (int receiver = FAR; receiver < TASKS; receiver++)
             if (source != receiver && draw(4) >= gaps)
-                open_route(source, receiver, draw(8) >= gaps);
+                open_route(source, receiver);
 }
 
 static int draw_near(void)

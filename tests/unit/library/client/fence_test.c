@@ -106,9 +106,9 @@ static void follow_report(uint64_t sequence, uint64_t time)
     wr_fini(&wr);
 }
 
-static void set_state(enum fence_state state)
+static void tell_of_fences(void)
 {
-    input_control(task, &(struct message){.type = TM_FENCES, .tm_fences = {(uint8_t)state}});
+    input_control(task, &(struct message){.type = TM_FENCES, .tm_fences = {true}});
 }
 
 /* The tags in the order in which receives from any task get them, as digits. */
@@ -159,9 +159,9 @@ static void play_named(bool has_pair, bool is_tid_reused)
 {
     fresh();
     struct client *writer = task_with_clock(WRITER), *master = task_with_clock(MASTER);
-    struct wire to_writer = {{.send = carry, .is_current = true}, writer, ROOM_TID, false};
-    struct wire to_master = {{.send = carry, .is_current = true}, master, ROOM_TID, false};
-    struct wire pair = {{.send = carry, .is_current = true}, writer, MASTER, false};
+    struct wire to_writer = {{.send = carry}, writer, ROOM_TID, false};
+    struct wire to_master = {{.send = carry}, master, ROOM_TID, false};
+    struct wire pair = {{.send = carry}, writer, MASTER, false};
     client_set_direct(task, WRITER, &to_writer.route);
     client_set_direct(task, MASTER, &to_master.route);
     client_set_route(master, WRITER, has_pair ? &pair.route : NULL);
@@ -209,7 +209,7 @@ static int measure_names(struct client_route *route, const struct msg_desc *desc
 
 static void test_large_farm(void)
 {
-    struct client_route route = {.send = measure_names, .is_current = true};
+    struct client_route route = {.send = measure_names};
     fresh();
     for (int i = 0; i < 3 * 256; i++) {
         if (i == 256)
@@ -218,9 +218,6 @@ static void test_large_farm(void)
         client_send(task, WRITER + i % 256, 1);
     }
     OK(client_out_is_empty(task) && names_bytes < 1024, "256 workers need no daemon");
-    route.is_current = false;
-    client_send(task, WRITER, 1);
-    OK(!client_out_is_empty(task), "but one with an older library gets no names");
 }
 
 static int handled;
@@ -261,10 +258,10 @@ static void test_late_results(void)
     EQUAL(taken(), 2, "an earlier report holds nothing");
     fresh();
     close_behind(WORKER, 1, 1, 20);
-    set_state(FENCES_BLIND);
+    task->chain.is_blind = true;
     arrive(NEAR + 1, 1, 3, 40);
     arrive(WRITER, 1, 4, 50);
-    EQUAL(taken(), 4, "beside an older library all later messages of this host are held");
+    EQUAL(taken(), 4, "for a blind task all later messages of this host are held");
     OK(!client_lacks_older(task, -1, 1), "but one from a third host makes no poll wait");
 }
 
@@ -368,7 +365,7 @@ static void test_due_message_beside_late_result(void)
         const int other_tag = form & 4 ? 1 : 2;
         uint64_t sequence = 1;
         fresh();
-        set_state(FENCES_SEEN);
+        tell_of_fences();
         poll_for(3);
         poll_for(other_tag);
         close_behind(WORKER, 1, 1, 20);
@@ -415,7 +412,7 @@ static void test_poll_before_fence(void)
     finish_before_result();
     client_see_all(task);
     EQUAL(poll_for(2), 0, "the loop counts also if its other poll came before the fence");
-    set_state(FENCES_SEEN);
+    tell_of_fences();
     client_barrier_passed(task, false);
     OK(client_lacks_older(task, -1, 1), "after a barrier a poll waits for the result");
 }
@@ -534,7 +531,7 @@ static void test_answers(void)
     client_destroy(task);
     task = task_with_clock(ROOM_TID);
     OK(!learns_from(PvmNotFound), "a host without fences has no reports");
-    set_state(FENCES_SEEN);
+    tell_of_fences();
     OK(!learns_from(PvmNotFound), "the same answer again is none");
     OK(learns_from(0), "a new one may be");
 }

@@ -10,7 +10,7 @@ enum { TAG = 3, GROUP = 5, OTHER_GROUP, STAMP = STAMP_GATHER, NOTHING = -1 };
 
 static struct room room;
 
-/* With the stamp 0 as an earlier build. Returns as parts_send(). */
+/* Returns as parts_send(). */
 static int give(int giver, int group, uint32_t stamp, int value)
 {
     struct client *client = room.tasks[giver];
@@ -39,9 +39,9 @@ static int take(struct part_id part)
     return body[1];
 }
 
-static void forgo(struct part_id part, bool is_hidden)
+static void forgo(struct part_id part)
 {
-    parts_forgo(room.tasks[0], &part, is_hidden);
+    parts_forgo(room.tasks[0], &part);
 }
 
 static void groups_with_one_tag(void)
@@ -49,9 +49,9 @@ static void groups_with_one_tag(void)
     struct part_id verdict = from(1, GROUP);
     verdict.stamp = PART_VERDICT;
     give(1, OTHER_GROUP, STAMP, 1);
-    give(1, GROUP | INT32_MIN, PART_VERDICT, 2);
+    give(1, GROUP, PART_VERDICT, 2);
     give(1, GROUP, STAMP, 3);
-    give(1, OTHER_GROUP | INT32_MIN, STAMP, 4);
+    give(1, OTHER_GROUP, STAMP, 4);
     EQUAL(take(from(1, GROUP)), 3, "a part passes those of another group, and a verdict");
     EQUAL(take(from(1, GROUP)), NOTHING, "and comes once");
     EQUAL(parts_find_tag(room.tasks[0], room_tid(1), -1, OTHER_GROUP), TAG,
@@ -61,7 +61,7 @@ static void groups_with_one_tag(void)
     OK(parts_retire(room.tasks[0], room_tid(1)), "they keep their sender's tid in use");
     OK(!parts_are_in_step(&room.tasks[0]->parts), "no part bypasses the queue meanwhile");
     EQUAL(take(from(1, OTHER_GROUP)), 1, "they keep their order");
-    EQUAL(take(from(1, OTHER_GROUP)), 4, "also if hidden");
+    EQUAL(take(from(1, OTHER_GROUP)), 4, "to the last");
     EQUAL(take(verdict), 2, "the verdict has waited too");
     OK(parts_are_in_step(&room.tasks[0]->parts), "then no record is left");
 }
@@ -70,7 +70,7 @@ static void parts_that_are_forgone(void)
 {
     give(1, GROUP, STAMP, 1);
     for (int i = 0; i < 3; i++)
-        forgo(from(1, GROUP), i == 1);
+        forgo(from(1, GROUP));
     give(1, GROUP, STAMP, 2);
     give(1, OTHER_GROUP, STAMP, 3);
     give(1, GROUP, STAMP, 4);
@@ -79,7 +79,7 @@ static void parts_that_are_forgone(void)
     give(1, GROUP, STAMP, 5);
     EQUAL(take(from(1, GROUP)), 5, "so the next call gets its own");
     EQUAL(take(from(1, OTHER_GROUP)), 3, "as does another group");
-    forgo(from(1, GROUP), false);
+    forgo(from(1, GROUP));
     OK(!parts_retire(room.tasks[0], room_tid(1)) && parts_are_in_step(&room.tasks[0]->parts),
        "a tid that is used again owes nothing");
 }
@@ -97,21 +97,11 @@ static void roots_with_one_tag(void)
     EQUAL(take(for_root(1, 2)), NOTHING, "a third root gets none of them");
     EQUAL(take(for_root(1, 0)), 4, "the next part of the first root has waited");
     EQUAL(take(for_root(1, 1)), 1, "those of the other root keep their order");
-    forgo(for_root(1, 0), false);
+    forgo(for_root(1, 0));
     give(1, GROUP, for_root(1, 0).stamp, 5);
     EQUAL(take(for_root(1, 1)), 3, "a failed call drops no part of another root");
     EQUAL(take(for_root(1, 0)), NOTHING, "but its own");
-    give(1, GROUP, STAMP, 6);
-    EQUAL(take(for_root(1, 1)), 6, "an earlier release names no root, and fits any");
     OK(!parts_retire(room.tasks[0], room_tid(1)), "then no record is left");
-}
-
-static void notes_of_refused_calls(void)
-{
-    give(1, GROUP | INT32_MIN, PART_REFUSAL, 2);
-    EQUAL(client_stats(room.tasks[0]).messages_queued, 0, "they do not wait for a call");
-    give(1, GROUP, STAMP, 3);
-    EQUAL(take(from(1, GROUP)), 3, "and the next call gets its own part");
 }
 
 static int ignore(int mid)
@@ -123,24 +113,14 @@ static void forgone_beside_a_handler(void)
 {
     const int handler = client_add_handler(room.tasks[0], -1, TAG + 1, 0, ignore);
     give(1, GROUP, STAMP, 1);
-    forgo(from(1, GROUP), true);
-    forgo(from(1, GROUP), false);
+    forgo(from(1, GROUP));
+    forgo(from(1, GROUP));
     for (int value = 2; value <= 3; value++)
         give(1, GROUP, STAMP, value);
     client_run_handlers(room.tasks[0], NULL);
     EQUAL(client_stats(room.tasks[0]).messages_queued, 1, "no receive of the program sees them");
     EQUAL(take(from(1, GROUP)), 3, "and the next call gets its own");
     client_delete_handler(room.tasks[0], handler);
-}
-
-static void parts_of_an_earlier_build(void)
-{
-    forgo(from(2, GROUP), true);
-    forgo(from(2, GROUP), false);
-    give(2, GROUP, 0, 1);
-    give(2, GROUP, 0, 2);
-    EQUAL(take(from(2, GROUP)), 2, "it sends none for a hidden call");
-    OK(!parts_are_stamped(room.tasks[0], room_tid(2)), "and is known by its lack of stamps");
 }
 
 static void lost_count(void)
@@ -156,7 +136,7 @@ static void stamps(void)
 {
     const unsigned sum = stamp_of_reduction(STAMP_SUM), own = stamp_of_reduction(STAMP_OWN);
     const unsigned none = stamp_of_reduction(STAMP_NONE);
-    OK(stamps_agree(sum, 0) && stamps_agree(sum, sum | STAMP_COMBINED), "old and equal ones agree");
+    OK(stamps_agree(sum, sum | STAMP_COMBINED), "equal ones agree");
     OK(stamps_agree(STAMP_GATHER, STAMP_GATHER | STAMP_ASKS), "a question changes nothing");
     OK(!stamps_agree(sum, stamp_of_reduction(STAMP_MAX)), "functions of the library differ");
     OK(!stamps_agree(none, STAMP_GATHER), "and so do calls");
@@ -172,9 +152,7 @@ int main(void)
     TEST(groups_with_one_tag);
     TEST(parts_that_are_forgone);
     TEST(roots_with_one_tag);
-    TEST(notes_of_refused_calls);
     TEST(forgone_beside_a_handler);
-    TEST(parts_of_an_earlier_build);
     TEST(lost_count);
     TEST(stamps);
     room_close(&room);

@@ -57,7 +57,7 @@ static int route_send(struct client_route *route, const struct msg_desc *desc)
     return 1;
 }
 
-static struct client_route to_task = {.send = route_send, .is_current = true};
+static struct client_route to_task = {.send = route_send};
 static struct client_route to_daemon = {.send = route_send};
 
 static void route_wanted(void *context, int tid)
@@ -352,9 +352,6 @@ static void multicast(void)
     const int mixed[] = {room_tid(1), room_tid(2) + (1 << TID_HOST_SHIFT)};
     EQUAL(client_mcast(a, mixed, 2, 9), 0, "with a receiver on another host");
     OK(shell.count == 4 && shell.held[3].desc.is_mcast, "all are left to the daemon");
-    to_task.is_current = false;
-    OK(client_mcast(a, tids, 3, 9) == 0 && shell.count == 5, "as they are with an older library");
-    to_task.is_current = true;
     shell.answer = 0;
     OK(client_mcast(a, tids, 3, 9) == 0 && shell.dealt_time == 0, "a refusal leaves none hidden");
     client_destroy(a);

@@ -134,7 +134,7 @@ static void test_older_peer(void)
 {
     struct msg_desc got;
     CHECK(pair_pair_open(&both, 8));
-    OK(send_of(200) && receive_of(200), "an older peer receives the body");
+    OK(send_of(200) && receive_of(200), "a daemon receives the body");
     EQUAL(shm_pair_lent_bytes(both.a.pair), 200, "as a loan");
     EQUAL(pass_part(0, &got), SHM_BAD, "and refuses parts");
     pair_pair_close(&both);
