@@ -48,8 +48,8 @@ static uint64_t word_at(const struct elf *elf, uint64_t offset, uint64_t index)
 }
 
 /* A table that moves starts a new page of the file, or glibc may seek it in the zeroed end of the
- * last old segment. For a program, kernels before 5.18 add the table's offset to |base|, the address
- * of the file's first byte. So the file is padded to the size of its image in memory. */
+ * last old segment. For a program, kernels before 5.18 add the table's offset to |base|, the
+ * address of the file's first byte. So the file is padded to the size of its image in memory. */
 static bool place_moved_table(struct fitting *fitting, uint64_t base, uint64_t end)
 {
     const struct elf *elf = &fitting->elf;
