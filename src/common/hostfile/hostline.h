@@ -16,7 +16,7 @@ struct host_line {
     size_t capacity;
     struct strbuf written;   /* [login@]name[:port] of each spec as in the line, with its NUL */
     struct host_spec common; /* the prefixes and options, which all specs have too */
-    bool is_of_parallel;     /* it has a form of GNU parallel, which daemons before 4.4.0 refuse */
+    bool is_of_parallel;     /* it has a form of GNU parallel */
 };
 
 /* Parses a line of a file; free it with host_line_fini(). Returns 0, or -1 with a message in

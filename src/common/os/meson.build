@@ -3,6 +3,8 @@ uv_dep = dependency(is_static ? ['libuv-static', 'libuv'] : 'libuv', version: '>
 have_os = uv_dep.found()
 if have_os
   os_deps = [settings_dep, system_dep, uv_dep]
+  # Only its header is used: see digest.c.
+  xxhash_dep = dependency('libxxhash', version: '>=0.8').partial_dependency(compile_args: true)
   os_lib = static_library('os', files('child.c', 'clock.c', 'command.c', 'dir.c', 'errand.c',
     'dirwatch.c', 'expand.c', 'fds.c', 'freezer.c', 'limits.c', 'logfile.c', 'loop.c',
     'outqueue.c', 'presence.c', 'resolve.c', 'session.c', 'spill.c', 'spill_process.c',
@@ -14,7 +16,7 @@ if have_os
     'udp_batch.c', 'unixsock.c', 'watchpid.c', 'child_input.c', 'linger.c', 'process_attributes.c'),
     link_whole: load_hook_lib,
     c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']),
-    include_directories: common_inc, dependencies: os_deps)
+    include_directories: common_inc, dependencies: [os_deps, xxhash_dep])
   os_dep = declare_dependency(link_with: os_lib, include_directories: common_inc,
                               dependencies: os_deps)
 endif

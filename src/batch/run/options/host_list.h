@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Lists the hosts that the options of a run name, by hostfile/hostfile.h. The daemon may be of an
- * older release, so it gets the lines without the forms of GNU parallel.
+ * Lists the hosts that the options of a run name, by hostfile/hostfile.h. The daemon gets the lines
+ * without the forms of GNU parallel.
  *
  * A struct of zeros is an empty list. No I/O.
  */
