@@ -82,7 +82,8 @@ static bool find_token(const char *settings, char letter, char value[TEXT_BYTES]
     case 'L':
         if (gethostname(value, TEXT_BYTES) < 0)
             return false;
-        value[strcspn(value, letter == 'L' ? "." : "")] = '\0';
+        if (letter == 'L' && strchr(value, '.'))
+            *strchr(value, '.') = '\0';
         return true;
     case 'h':
         return find_value(settings, "hostname", value);
@@ -109,7 +110,10 @@ static void expand_text(const char *settings, const char *text, bool is_pattern,
     result->failed |= !expanded;
     for (const char *at = expanded; at && *at; at++) {
         str_format(value, sizeof(value), "%c", *at);
-        if (*at == '%' && at[1] && !find_token(settings, *++at, value)) {
+        const bool is_token = *at == '%' && at[1];
+        if (is_token)
+            at++;
+        if (is_token && !find_token(settings, *at, value)) {
             strbuf_add(result, "*", 1);
             continue;
         }
@@ -148,9 +152,9 @@ static void add_word(struct search *search, struct word_list *words, const char 
 /* Knows the quotes of a shell, and none of its operators. */
 static void split_command(struct search *search, const char *command, struct word_list *words)
 {
-    for (const char *at = command; *(at += strspn(at, BLANKS));) {
+    for (const char *at = command + strspn(command, BLANKS); *at; at += strspn(at, BLANKS)) {
         struct strbuf word = {0};
-        for (char quote = '\0'; *at && (quote || !strchr(BLANKS, *at)); at++) {
+        for (char quote = '\0'; *at && (quote || (*at != ' ' && *at != '\t')); at++) {
             if (*at == quote)
                 quote = '\0';
             else if (!quote && strchr("'\"", *at))
@@ -169,7 +173,7 @@ static void split_command(struct search *search, const char *command, struct wor
 /* If the first of |words| is the |option|, such as "-i", returns its value; else nullptr. */
 static const char *option_value(char *const *words, const char *option)
 {
-    if (!str_has_prefix(*words, option))
+    if (!*words || !str_has_prefix(*words, option))
         return nullptr;
     return words[0][strlen(option)] ? words[0] + strlen(option) : words[1];
 }
@@ -250,7 +254,8 @@ static void take_settings(struct search *search, char *const *argv, const char *
         take_identity(search, settings, value);
     if (find_value(settings, "proxycommand", value)) {
         expand_text(settings, value, false, &proxy);
-        take_proxy_command(search, strbuf_text(&proxy));
+        if (proxy.text)
+            take_proxy_command(search, proxy.text);
     } else if (find_value(settings, "proxyjump", value)) {
         expand_text(settings, value, false, &proxy);
         for (char *hop = proxy.text ? strtok_r(proxy.text, ",", &rest_of_hops) : nullptr; hop;
@@ -282,7 +287,8 @@ static void take_login(struct search *search, const struct starter_target *targe
 {
     struct word_list words = {0};
     struct strbuf ssh = {0};
-    split_command(search, rsh ? rsh : "", &words);
+    if (rsh)
+        split_command(search, rsh, &words);
     for (int i = pass_wrappers(search, &words); i < words.count; i++)
         strbuf_addf(&ssh, "%s ", words.words[i]);
     char **argv = ssh.failed ? nullptr : starter_ssh_settings_argv(target, ssh.text);

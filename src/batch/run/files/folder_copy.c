@@ -494,7 +494,9 @@ static void keep_spares(struct folder_copy *copy)
 void folder_copy_keep(struct folder_copy *copy)
 {
     char folder[PATH_BYTES];
-    if (copy->scratch && copy->keeps_spares && !(copy->sharing & SHARES_BLOCKS))
+    if (!copy->scratch)
+        return;
+    if (copy->keeps_spares && !(copy->sharing & SHARES_BLOCKS))
         keep_spares(copy);
     if (!(copy->sharing & SHARES_INODES) || !kept_links_are_many(&copy->kept_links))
         return;
