@@ -289,7 +289,7 @@ static void take_login(struct search *search, const struct starter_target *targe
     struct strbuf ssh = {0};
     if (rsh)
         split_command(search, rsh, &words);
-    for (int i = pass_wrappers(search, &words); i < words.count; i++)
+    for (int i = pass_wrappers(search, &words); words.words && i < words.count; i++)
         strbuf_addf(&ssh, "%s ", words.words[i]);
     char **argv = ssh.failed ? nullptr : starter_ssh_settings_argv(target, ssh.text);
     if (!argv)
