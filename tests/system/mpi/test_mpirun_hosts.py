@@ -87,6 +87,20 @@ def test_x_sends_a_variable_that_describes_this_computer(vm, pair):
           "-n 1 sh -c 'echo 2$DISPLAY' | sort", out="1:7\n2\n")
 
 
+def test_a_parameter_about_logins_is_refused_only_if_the_run_logs_in(vm, pair):
+    vm.write("../.openmpi/mca-params.conf", "plm_rsh_args = -l bob\n")
+    vm.sh("pvm mpirun --host north echo ran", out="", status=1,
+          err='mca-params.conf sets plm_rsh_args to "-l bob"')
+    vm.sh("pvm mpirun --host localhost echo ran", out="ran\n")
+    vm.sh("pvm mpirun --mca plm_rsh_args '' --host north echo ran", out="ran\n")
+
+
+def test_a_detached_run_has_the_users_parameters_and_not_the_hosts(vm, pair):
+    vm.write("../.prte/mca-params.conf", "-x A=mine\nrmaps_base_n_pernode = 2\n")
+    pair[0].write(".openmpi/mca-params.conf", "orte_rankfile = ranks\n")
+    assert run_detached(vm, "--host north:4 printenv A").count("mine\n") == 2
+
+
 def test_a_detached_run_has_the_same_ranks(vm, pair):
     build_rank(vm)
     vm.write("hosts", "north slots=1\nsouth slots=2\n")

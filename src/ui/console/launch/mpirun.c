@@ -12,7 +12,9 @@
 #include "console/commands/syntax.h"
 #include "console/launch/detach.h"
 #include "console/launch/options.h"
+#include "console/launch/parameter_files.h"
 #include "console/launch/rank_hosts.h"
+#include "console/mpirun/parameters.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
 #include "settings/settings.h"
@@ -29,6 +31,7 @@ extern char **environ;
 
 struct mpirun {
     struct mpirun_command command;
+    struct strbuf parameters; /* from all sources */
     struct rank_hosts hosts;
     struct strbuf replaced; /* word list: the variables that -x has hidden, or their bare names */
     char count[16];         /* for |launch->count| */
@@ -58,7 +61,7 @@ static void apply_options(struct launch *launch)
     if (command->allows_root ||
         (is_on("OMPI_ALLOW_RUN_AS_ROOT") && is_on("OMPI_ALLOW_RUN_AS_ROOT_CONFIRM")))
         set_variable(setting_name(SETTING_PVM_ALLOW_ROOT), "1");
-    if (command->binds_nothing)
+    if (command->binding && str_has_prefix(command->binding, "none"))
         set_variable(setting_name(SETTING_PVM_BIND), "0");
     if (command->has_no_input && !launch->detaches)
         launch->input_path = "/dev/null";
@@ -125,13 +128,53 @@ static void make_parts(struct launch *launch, struct mpirun *mpirun)
     launch->count = count > 0 ? mpirun->count : NULL;
 }
 
-/* The job of --detach gets all options, because its hosts decide where each rank runs. */
+/* The job of --detach runs on a host whose files are not the user's, so it gets their parameters as
+ * options, and reads none. Returns false with |error|. */
+static bool take_parameters(struct launch *launch, struct mpirun *mpirun, struct strbuf *error)
+{
+    struct strbuf given = {0}, forced = {0}, *all = &mpirun->parameters;
+    parameters_add_environment(&given, environ);
+    text_append(&given, &mpirun->command.parameters);
+    if (!launch->hosts.users_host)
+        parameter_files_read(&given, all, &forced, error);
+    parameters_add_environment(all, environ);
+    text_cut(&launch->job_options, 0);
+    parameters_list_options(all, &launch->job_options);
+    text_append(all, &mpirun->command.parameters);
+    text_append(all, &forced);
+    parameters_list_options(&forced, &launch->job_options);
+    strbuf_fini(&given);
+    strbuf_fini(&forced);
+    return parameters_apply(all, environ, &mpirun->command, error) == 0;
+}
+
+/* That job gets all options too, because its hosts decide where each rank runs. */
 static void describe_job(struct launch *launch, const struct mpirun_command *command, char **words)
 {
-    text_cut(&launch->job_options, 0);
     while (words < command->first_argv)
         words_add(&launch->job_options, *words++);
     launch->job_arguments = words + 1;
+}
+
+static bool sets_variable(const struct mpirun_program *program, const char *assignment)
+{
+    WORDS_EACH(variable, &program->variables)
+        if (strncmp(variable, assignment, strcspn(assignment, "=") + 1) == 0)
+            return true;
+    return false;
+}
+
+/* The same words mean different things to the two versions, so neither reading is silent. */
+static void warn_of_variables(const struct mpirun_command *command)
+{
+    ARRAY_EACH(program, command->programs, command->count) {
+        WORDS_EACH(variable, &command->programs->variables) {
+            if (strchr(variable, '=') && !sets_variable(program, variable))
+                out_explain("warning: as in Open MPI 4, -x %.*s is only for the first program; "
+                            "repeat it before %s if you mean all, as Open MPI 5 does",
+                            (int)strcspn(variable, "="), variable, *program->argv.words);
+        }
+    }
 }
 
 enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
@@ -144,7 +187,9 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
         syntax_explain_missing(row);
         return MPIRUN_REFUSED;
     }
-    if (mpirun_parse(command, words + 1, environ, take_launch_option, launch, &error) < 0) {
+    if (mpirun_parse(command, words + 1, take_launch_option, launch, &error) < 0 ||
+        (!command->wants_help && !command->wants_version &&
+         !take_parameters(launch, mpirun, &error))) {
         out_explain("%s", error.text);
         strbuf_fini(&error);
         return MPIRUN_REFUSED;
@@ -162,6 +207,8 @@ enum mpirun_outcome mpirun_read(struct launch *launch, char **words)
     if (launch->hosts.users_host) { /* this console is the job of --detach */
         launch->detaches = false;
         launch->name = NULL;
+    } else {
+        warn_of_variables(command);
     }
     apply_options(launch);
     make_parts(launch, mpirun);
@@ -185,6 +232,11 @@ static const char *find_detach_problem(const struct mpirun *mpirun, const struct
 
 bool mpirun_take_hosts(struct launch *launch)
 {
+    const struct strbuf *refusal = &launch->mpirun->command.login_refusal;
+    if (refusal->length > 0 && job_hosts_name_others(&launch->hosts) && !launch->hosts.users_host) {
+        out_explain("%s", refusal->text);
+        return false;
+    }
     rank_hosts_link(&launch->mpirun->hosts, &launch->hosts.list);
     launch->detach_problem = find_detach_problem(launch->mpirun, &launch->hosts);
     return true;
@@ -410,6 +462,7 @@ void mpirun_destroy(struct mpirun *mpirun)
     if (!mpirun)
         return;
     mpirun_command_fini(&mpirun->command);
+    strbuf_fini(&mpirun->parameters);
     rank_hosts_fini(&mpirun->hosts);
     mem_free(mpirun);
 }

@@ -11,6 +11,7 @@
 #include "hostfile/hostline.h"
 #include "publish/host_table.h"
 #include "run/options/host_choice.h"
+#include "system/file.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -104,10 +105,10 @@ static void read_lines(struct host_entries *entries, const char *name, const cha
 static void read_hostfile(struct host_entries *entries, const char *path, struct strbuf *error)
 {
     struct strbuf text = {0};
-    if (read_file(path, &text) < 0)
-        text_fail(error, "hostfile %s: %s; check the path", path, strerror(errno));
-    else if (strlen(strbuf_text(&text)) < text.length)
-        text_fail(error, "hostfile %s is not plain text, perhaps UTF-16; save it as UTF-8", path);
+    const char *problem = file_read_text(path, SIZE_MAX, &text);
+    if (problem)
+        text_fail(error, "hostfile %s: %s%s", path, problem,
+                  errno == ENOENT ? "; check the path" : "");
     else
         read_lines(entries, path, strbuf_text(&text), error);
     strbuf_fini(&text);
@@ -159,6 +160,7 @@ bool rank_hosts_read(struct rank_hosts *hosts, const struct mpirun_command *comm
 {
     struct strbuf error = {0};
     hosts->request_count = command->count;
+    hosts->stays_local = command->stays_local;
     hosts->requests = allocate(command->count, sizeof(*hosts->requests));
     if (slurm_job_read(&hosts->job, getenv) < 0)
         text_fail(&error, "the nodes of this Slurm job cannot be read; check SLURM_JOB_NODELIST");
@@ -311,12 +313,15 @@ static void find_computer(struct rank_hosts *hosts, struct host_entry *entry, vo
 }
 
 /* Without any named host the ranks run in the Slurm job, or else on this computer. */
-static void add_default_computers(struct rank_hosts *hosts, const struct search *search)
+static void add_default_computers(struct rank_hosts *hosts, struct search *search)
 {
     ARRAY_EACH(node, hosts->job.nodes, hosts->job.count) {
-        if (search->uses_job || is_own_name(node->name))
+        if ((search->uses_job && !hosts->stays_local) || is_own_name(node->name))
             add_computer(hosts, describe_node(search, node));
     }
+    if (hosts->count == 0 && search->uses_job)
+        text_fail(&search->error, "the MCA parameter ras keeps the ranks on this computer, which "
+                                  "is not a node of this Slurm job; pass --mca ras ''");
     if (hosts->count == 0)
         add_computer(hosts, search->own);
 }

@@ -15,6 +15,7 @@ struct rank_hosts {
     struct map_request *requests; /* one for each program */
     size_t request_count;
     bool names_own;      /* this computer is among the hosts */
+    bool stays_local;    /* as in struct mpirun_command */
     bool may_lack_hosts; /* the ranks have run before, so a missing host counts as lost */
     struct slurm_job job;
     struct computer *computers;

@@ -5,10 +5,9 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "base/names.h"
+#include "console/mpirun/parameters.h"
 
 #include <stddef.h>
-
-#define PARAMETER_PREFIX "OMPI_MCA_"
 
 enum { VALUES_MAX = 2, NAME_BYTES = 128 };
 
@@ -79,14 +78,9 @@ static void take_search_path(struct parser *parser)
 /* The detail is the value of --map-by that the option stands for, with % for its own value. */
 static void take_mapping(struct parser *parser)
 {
-    struct strbuf text = {0};
-    const char *form = parser->option->detail;
-    const size_t length = strcspn(form, "%");
-    text_add(&text, form, length);
-    if (form[length])
-        text_addf(&text, "%s%s", parser->values[0], form + length + 1);
-    map_policy_read_mapping(&parser->command->policy, strbuf_text(&text), parser->error);
-    strbuf_fini(&text);
+    struct mpirun_command *command = parser->command;
+    map_policy_fill_form(&command->mappings, parser->option->detail, parser->values[0]);
+    command->has_map_by |= str_equal(parser->option->detail, "%");
 }
 
 static void take_ranking(struct parser *parser)
@@ -101,8 +95,7 @@ static void take_default_hostfile(struct parser *parser)
 
 static void take_binding(struct parser *parser)
 {
-    parser->command->binds_nothing = str_has_prefix(parser->values[0], "none");
-    parser->command->policy.counts_threads |= str_has_prefix(parser->values[0], "hwthread");
+    parser->command->binding = parser->values[0];
 }
 
 static void take_input(struct parser *parser)
@@ -130,59 +123,18 @@ static void take_refusal(struct parser *parser)
     text_fail(parser->error, "%s is not supported; %s", parser->word, parser->option->detail);
 }
 
-/* ---- MCA parameters ---- */
-
-static void add_variable_list(struct mpirun_command *command, const char *list)
-{
-    for (size_t length; *(list += strspn(list, ";")); list += length) {
-        length = strcspn(list, ";");
-        text_addf(&command->variables, "%.*s%c", (int)length, list, 0);
-    }
-}
-
-/* Most parameters tune Open MPI's transports. These few decide where ranks run, or their
- * environment. */
-static void apply_parameter(struct parser *parser, const char *name, const char *value)
-{
-    struct mpirun_command *command = parser->command;
-    if (str_equal(name, "rmaps_base_mapping_policy"))
-        map_policy_read_mapping(&command->policy, value, parser->error);
-    else if (str_equal(name, "rmaps_base_ranking_policy"))
-        map_policy_read_ranking(&command->policy, value, parser->error);
-    else if (str_equal(name, "rmaps_base_no_schedule_local"))
-        command->policy.skips_local = !is_one_of(value, NAMES("0", "false"));
-    else if (str_equal(name, "hwloc_base_use_hwthreads_as_cpus"))
-        command->policy.counts_threads = !is_one_of(value, NAMES("0", "false"));
-    else if (str_equal(name, "orte_default_hostfile"))
-        command->default_hostfile = value;
-    else if (str_equal(name, "orte_set_default_slots"))
-        (void)count_parse(value, &command->policy.default_slots);
-    else if (str_equal(name, "mca_base_env_list"))
-        add_variable_list(command, value);
-    else if (str_equal(name, "rmaps") && is_one_of(value, NAMES("seq", "rank_file", "mindist")))
-        text_fail(parser->error,
-                  "the mapper %s is not supported; place the ranks with --host and --map-by",
-                  value);
-}
-
-/* Open MPI passes each parameter on to the ranks as a variable. */
+/* Open MPI passes each parameter on to the ranks as a variable. The detail is its prefix. */
 static void take_parameter(struct parser *parser)
 {
-    apply_parameter(parser, parser->values[0], parser->values[1]);
-    text_addf(&parser->command->variables, PARAMETER_PREFIX "%s=%s%c", parser->values[0],
-              parser->values[1], 0);
+    const char *name = parser->values[0], *value = parser->values[1];
+    parameters_add(&parser->command->parameters, "the command line", name, value);
+    text_addf(&parser->command->variables, "%s%s=%s%c", parser->option->detail, name, value, 0);
 }
 
-static void apply_environment(struct parser *parser, char *const *environment)
+static void take_parameter_files(struct parser *parser)
 {
-    for (char name[NAME_BYTES]; *environment; environment++) {
-        const char *equals = strchr(*environment, '=');
-        if (!equals || !str_has_prefix(*environment, PARAMETER_PREFIX))
-            continue;
-        const char *start = *environment + strlen(PARAMETER_PREFIX);
-        str_format(name, sizeof(name), "%.*s", (int)(equals - start), start);
-        apply_parameter(parser, name, equals + 1);
-    }
+    parameters_add(&parser->command->parameters, "", "mca_base_param_file_prefix",
+                   parser->values[0]);
 }
 
 /* ---- the table ---- */
@@ -281,11 +233,10 @@ static void check_programs(const struct mpirun_command *command, struct strbuf *
     }
 }
 
-int mpirun_parse(struct mpirun_command *command, char **words, char *const *environment,
-                 mpirun_other_option *other, void *context, struct strbuf *error)
+int mpirun_parse(struct mpirun_command *command, char **words, mpirun_other_option *other,
+                 void *context, struct strbuf *error)
 {
     struct parser parser = {.command = command, .other = other, .context = context, .error = error};
-    apply_environment(&parser, environment);
     words = take_program(&parser, words);
     while (*words && words[1] && error->length == 0)
         words = take_program(&parser, words + 1);
@@ -305,4 +256,7 @@ void mpirun_command_fini(struct mpirun_command *command)
     }
     mem_free(command->programs);
     strbuf_fini(&command->variables);
+    strbuf_fini(&command->parameters);
+    strbuf_fini(&command->mappings);
+    strbuf_fini(&command->login_refusal);
 }

@@ -25,19 +25,24 @@ struct mpirun_command {
     size_t count, capacity;
     char **first_argv; /* the first program's word, and all that follows it */
     struct map_policy policy;
-    struct strbuf variables; /* word list, for all programs */
-    const char *default_hostfile;
-    bool allows_root, binds_nothing, tags_output, merges_errors, has_no_input, shows_map;
+    struct strbuf variables;     /* word list, for all programs */
+    struct strbuf parameters;    /* of --mca */
+    struct strbuf mappings;      /* word list: the values of --map-by that its options stand for */
+    struct strbuf login_refusal; /* why the run must not log in to a host, if so */
+    const char *default_hostfile, *binding; /* may be NULL */
+    bool has_map_by;
+    bool stays_local; /* without named hosts, also in a Slurm job */
+    bool allows_root, tags_output, merges_errors, has_no_input, shows_map;
     bool wants_help, wants_version;
 };
 
 /* Takes an option of `pvm -np` from the start of |words|. Returns the number of its words, or 0. */
 typedef int mpirun_other_option(void *context, char **words);
 
-/* Applies the OMPI_MCA_ variables in |environment|, and then parses |words|. Both end with NULL.
- * Returns 0, or -1 with |error|. */
-int mpirun_parse(struct mpirun_command *command, char **words, char *const *environment,
-                 mpirun_other_option *other, void *context, struct strbuf *error);
+/* Parses |words|, which end with NULL. Returns 0, or -1 with |error|. The command is complete only
+ * after parameters_apply(). */
+int mpirun_parse(struct mpirun_command *command, char **words, mpirun_other_option *other,
+                 void *context, struct strbuf *error);
 void mpirun_command_fini(struct mpirun_command *command);
 
 #endif

@@ -9,7 +9,6 @@
 #include "hostfile/hostfile.h"
 
 #define BLANKS " \t"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* In a hostfile, NAME:22 and NAME:1000 or more give a port. */
 enum { SSH_PORT = 22, PORT_MIN = 1000 };
@@ -161,8 +160,6 @@ static void translate_file(const char *name, const char *file, struct strbuf *te
                            struct strbuf *error)
 {
     struct strbuf line = {0};
-    if (str_has_prefix(file, BYTE_ORDER_MARK))
-        file += strlen(BYTE_ORDER_MARK);
     for (unsigned number = 1; *file; number++) {
         const size_t length = strcspn(file, "\r\n");
         text_cut(&line, 0);

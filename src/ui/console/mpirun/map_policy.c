@@ -17,6 +17,15 @@ bool count_parse(const char *text, uint32_t *count)
     return true;
 }
 
+void map_policy_fill_form(struct strbuf *texts, const char *form, const char *value)
+{
+    const size_t length = strcspn(form, "%");
+    text_add(texts, form, length);
+    if (form[length])
+        text_addf(texts, "%s%s", value, form + length + 1);
+    text_add(texts, "", 1);
+}
+
 /* Copies the text up to the next colon or comma, in lower case. */
 static const char *take_field(const char **at, char field[FIELD_BYTES])
 {
@@ -58,6 +67,8 @@ static bool read_modifier(struct map_policy *policy, const char *word)
         policy->skips_local = true;
     else if (str_equal(word, "hwtcpus"))
         policy->counts_threads = true;
+    else if (is_one_of(word, NAMES("corecpus", "inherit", "noinherit")))
+        return true;
     else if (is_one_of(word, NAMES("oversubscribe", "nooversubscribe")))
         policy->forbids_oversubscription = *word == 'n';
     else

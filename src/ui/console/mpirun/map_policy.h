@@ -34,6 +34,8 @@ struct map_policy {
 
 /* Reads a decimal number from 0 to RANK_COUNT_MAX. */
 bool count_parse(const char *text, uint32_t *count);
+/* Appends |form| with |value| in place of its %, if it has one, to the word list |texts|. */
+void map_policy_fill_form(struct strbuf *texts, const char *form, const char *value);
 /* These add to |policy|. A failure sets |error|. */
 void map_policy_read_mapping(struct map_policy *policy, const char *text, struct strbuf *error);
 void map_policy_read_ranking(struct map_policy *policy, const char *text, struct strbuf *error);

@@ -17,7 +17,7 @@ foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'co
        suite: 'unit', protocol: 'tap')
 endforeach
 mpirun_sources = []
-foreach name : ['command_line', 'host_entries', 'map_policy', 'mapping']
+foreach name : ['command_line', 'host_entries', 'map_policy', 'parameters', 'mapping']
   mpirun_sources += console_src / 'mpirun' / name + '.c'
 endforeach
 test('console/mpirun',

@@ -6,6 +6,7 @@
 #include "base/rng.h"
 #include "console/mpirun/command_line.h"
 #include "console/mpirun/mapping.h"
+#include "console/mpirun/parameters.h"
 
 #include "tap.h"
 
@@ -55,11 +56,14 @@ static void map_command(const struct mpirun_command *command, const char *hostfi
     mem_free(mapping.computers);
 }
 
-/* Returns the computer of each rank, or the error. */
-static const char *place(const char *line, const char *hostfile)
+/* Returns the computer of each rank, or the error; then a refusal of logins, and the variables of
+ * all ranks. |conf| is a file of parameters. |variable| may be NULL. */
+static const char *place_with(const char *line, const char *hostfile, const char *conf,
+                              const char *variable)
 {
     static struct strbuf result;
-    char text[512], *words[WORDS_MAX] = {0}, *environment[] = {NULL};
+    struct strbuf parameters = {0};
+    char text[512], *words[WORDS_MAX] = {0}, *environment[] = {(char *)variable, NULL};
     struct mpirun_command command = {0};
     size_t count = 0;
     str_copy(text, sizeof(text), line);
@@ -70,10 +74,24 @@ static const char *place(const char *line, const char *hostfile)
             *at++ = '\0';
     }
     text_cut(&result, 0);
-    if (mpirun_parse(&command, words, environment, take_no_option, NULL, &result) == 0)
+    mpirun_parse(&command, words, take_no_option, NULL, &result);
+    parameters_add_file(&parameters, "conf", conf, "/home");
+    parameters_add_environment(&parameters, environment);
+    text_append(&parameters, &command.parameters);
+    if (parameters_apply(&parameters, environment, &command, &result) == 0)
         map_command(&command, hostfile, &result);
+    text_append(&result, &command.login_refusal);
+    WORDS_EACH(each, &command.variables)
+        if (!str_has_prefix(each + strcspn(each, "_"), "_MCA_"))
+            text_addf(&result, " %s", each);
     mpirun_command_fini(&command);
+    strbuf_fini(&parameters);
     return strbuf_text(&result);
+}
+
+static const char *place(const char *line, const char *hostfile)
+{
+    return place_with(line, hostfile, "", NULL);
 }
 
 static void command_lines(void)
@@ -121,12 +139,66 @@ static void hostfiles(void)
 {
     SAME_TEXT(place("p", "a\nb\n"), "aaaabb", "a host has a slot for each core");
     SAME_TEXT(place("p", "a\nb\na\n"), "aabb", "or for each line");
-    SAME_TEXT(place("p", "\xef\xbb\xbf# x\r\n\r\na:1\r\nb slots = 3 # y"), "abbb", "other forms");
+    SAME_TEXT(place("p", "# x\r\n\r\na:1\r\nb slots = 3 # y"), "abbb", "other forms");
     SAME_TEXT(place("p", "a max_slots=2\nb max-slots=4 slots=1\n"), "aab", "max_slots=");
     SAME_TEXT(place("p", "a slots=0\nb:2222\n"), "bb", "no slots, and a port");
     SAME_TEXT(place("-H b p", "a\nb\n"), "b", "--host selects");
     OK(strstr(place("p", "a\nb colour=red\n"), "hosts:2: "), "a wrong line is named");
     OK(strstr(place("p", "# a\n"), "names no host"), "so is an empty file");
+}
+
+static void obeyed_parameters(void)
+{
+    static const char *const cases[][2] = {
+        {"rmaps_base_mapping_policy = node", "abab"},
+        {"# x\r\n\r\n\t--mca rmaps_default_mapping_policy NODE \r\n", "abab"},
+        {"mapby=node\nrmaps_base_schedule_policy=slot", "aabb"},
+        {"rmaps_base_bynode = True", "abab"},
+        {"rmaps_base_bynode = No", "aabb"},
+        {"rankby = node", "abab"},
+        {"rmaps_ppr_n_pernode = 1", "ab"},
+        {"-x A=1\n-x B=~/b\nmca_base_env_list = C=3;D", "aabb A=1 B=~/b C=3 D"},
+        {"mca_base_env_list=A=1;2+B\nmca_base_env_list_delimiter=+", "aabb A=1;2 B"},
+        {"btl = ^uct,ofi\nplm_slurm_args = -x\nplm_rsh_no_tree_spawn = 1\nplm = ^slurm", "aabb"},
+        {"plm_rsh_agent = ssh : rsh\nplm = slurm,rsh\nrmaps = ^seq\norte_max_vm_size=-1", "aabb"},
+        {"plm_rsh_args = -l bob\nplm_ssh_args =", "aabb"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        SAME_TEXT(place_with("-H a:2,b:2 p", NULL, cases[i][0], NULL), cases[i][1], cases[i][0]);
+    SAME_TEXT(place_with("p", NULL, "prte_default_dash_host = b:3", NULL), "bbb", "default hosts");
+    SAME_TEXT(place_with("p", "a\n", "", "PRTE_MCA_prte_set_default_slots=1"), "a", "and slots");
+    SAME_TEXT(place_with("-H a p", NULL, "plm_ssh_agent = x", "PVM_RSH=x"), "a", "PVM's own agent");
+}
+
+static void order_of_parameters(void)
+{
+    const char *conf = "mapby = ppr:1:node", *variable = "PRTE_MCA_mapby=node";
+    SAME_TEXT(place_with("-H a:2,b:2 p", NULL, conf, variable), "abab", "a variable beats a file");
+    SAME_TEXT(place_with("-H a:2,b:2 --prtemca mapby slot p", NULL, conf, variable), "aabb",
+              "the command line beats both");
+    SAME_TEXT(place_with("-H a:2,b:2 --map-by slot p", NULL, conf, NULL), "aabb",
+              "so does an option");
+}
+
+static void refused_parameters(void)
+{
+    static const char *const always[] = {"OMPI_MCA_orte_rankfile=r",
+                                         "OMPI_MCA_rmaps=seq",
+                                         "PRTE_MCA_odls_base_exec_agent=gdb",
+                                         "OMPI_MCA_orte_abort_on_non_zero_status=0",
+                                         "OMPI_MCA_orte_set_default_slots=sockets",
+                                         "OMPI_MCA_orte_allocation_required=1",
+                                         "PRTE_MCA_rmaps_default_mapping_policy=dist",
+                                         "MPIEXEC_TIMEOUT=5"};
+    static const char *const at_login[] = {
+        "OMPI_MCA_plm_rsh_args=-l bob",  "PRTE_MCA_plm_ssh_args=-p 22",
+        "OMPI_MCA_plm=isolated",         "PRTE_MCA_plm=^ssh",
+        "OMPI_MCA_orte_rsh_agent=false", "OMPI_MCA_plm_ssh_agent=ssh -l bob"};
+    ARRAY_EACH(variable, always, ARRAY_LEN(always))
+        OK(str_has_prefix(place_with("-H a p", NULL, "", *variable), "the environment sets"),
+           *variable);
+    ARRAY_EACH(variable, at_login, ARRAY_LEN(at_login))
+        OK(str_has_prefix(place_with("-H a p", NULL, "", *variable), "athe environment sets"),
+           *variable);
 }
 
 static void add_pieces(struct rng *rng, const char *const *pieces, size_t count,
@@ -144,6 +216,8 @@ static void any_text_gets_ranks_or_an_error(void)
                                         "PE=",  " -",   "=",          "["};
     static const char *const lines[] = {"a", "b", "\n", "\r", " ", "slots", "=", "2",
                                         ":", "'", "#",  "*",  ",", "max_",  "/"};
+    static const char *const confs[] = {"mapby", "plm", "-x", "--mca", " ",    "=", "\n", "\r",
+                                        "#",     "^",   ",",  "~/",    "ppr:", "2", ":",  "node"};
     struct strbuf line = {0}, file = {0};
     struct rng rng;
     bool is_answered = true;
@@ -152,6 +226,8 @@ static void any_text_gets_ranks_or_an_error(void)
         add_pieces(&rng, words, ARRAY_LEN(words), &line);
         add_pieces(&rng, lines, ARRAY_LEN(lines), &file);
         is_answered &= *place(line.text, "a\n") && *place("p", file.text);
+        add_pieces(&rng, confs, ARRAY_LEN(confs), &file);
+        is_answered &= *place_with("p", "a\n", file.text, NULL) != '\0';
     }
     OK(is_answered, "each has an answer");
     strbuf_fini(&line);
@@ -172,6 +248,9 @@ int main(void)
     TEST(command_lines);
     TEST(refusals);
     TEST(hostfiles);
+    TEST(obeyed_parameters);
+    TEST(order_of_parameters);
+    TEST(refused_parameters);
     TEST(any_text_gets_ranks_or_an_error);
     TEST(plans);
     return tap_done();
