@@ -87,6 +87,7 @@
 /* A pair is a host's name, or "" for the folder itself, FOLDER_SEPARATOR, and a path. */
 enum folder_answer {
     FOLDER_FAILURE = 'E', /* with cause and remedy */
+    FOLDER_REFUSED = 'U', /* beside such a failure: why the directory itself cannot be sent */
     FOLDER_WARNING = 'W', /* only with --for-job */
     FOLDER_VALUE = 'V',   /* of FOLDER_VARIABLE */
     FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */

@@ -20,6 +20,7 @@ struct checkpoint_request {
     /* For --check-restart, which has copies, so that the members wait in each stored commit. */
     int only_commit;    /* no other is stored; 0 = any */
     int first_pause_ms; /* for which the members wait longer in commit 1 */
+    struct strbuf *failures; /* a word list that gets these messages, instead of standard error */
 };
 
 /* Returns false after printing what is wrong with the options. |may_rerun|: --restart needs no

@@ -420,13 +420,24 @@ static void note_stored(struct saver *saver)
                0);
 }
 
+static void report_failure(const struct saver *saver, const char *cause)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "commit %d is not stored: %s", saver->wanted, cause);
+    if (saver->request->failures)
+        text_addf(saver->request->failures, "pvm: %s%c", text.text, 0);
+    else
+        out_explain("%s", text.text);
+    strbuf_fini(&text);
+}
+
 static void note_outcome(struct saver *saver)
 {
     struct strbuf *error = &saver->store.error;
     const bool was_failing = saver->is_failing;
     saver->is_failing = error->length > 0;
     if (saver->is_failing && (!was_failing || saver->is_hurried))
-        out_explain("commit %d is not stored: %s", saver->wanted, error->text);
+        report_failure(saver, error->text);
     strbuf_fini(error);
     if (!saver->is_failing)
         note_stored(saver);

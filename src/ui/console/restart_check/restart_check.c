@@ -342,13 +342,13 @@ static void free_check(struct check *check)
         file_remove_tree(check->checkpoints);
     work_folder_close(&check->work, check->keeps_results);
     ARRAY_EACH(resume, check->resumes, RESUMES) {
-        commits_fini(&resume->stopped.commits);
-        commits_fini(&resume->resumed.commits);
+        trial_fini(&resume->stopped);
+        trial_fini(&resume->resumed);
         strbuf_fini(&resume->stopped_files);
     }
-    commits_fini(&check->undisturbed.commits);
-    commits_fini(&check->repeated.commits);
-    commits_fini(&check->earlier.commits);
+    trial_fini(&check->undisturbed);
+    trial_fini(&check->repeated);
+    trial_fini(&check->earlier);
     map_fini(&check->reference.varying);
     strbuf_fini(&check->findings.difference);
     strbuf_fini(&check->findings.doubt);

@@ -62,6 +62,7 @@ static int launch_tasks(struct trial *trial, struct console *console, struct lau
     const char *given = settings_text(SETTING_PVM_EXPORT);
     text_addf(&exported, "%s", given ? given : "");
     launch->trial = (struct launch_trial){trial->until, take_digest, trial};
+    launch->checkpoint.failures = &trial->failures;
     launch->checkpoint.only_commit = trial->only_commit;
     launch->checkpoint.first_pause_ms = trial->first_pause_ms;
     const int status = launch_run(console, launch);
@@ -72,10 +73,16 @@ static int launch_tasks(struct trial *trial, struct console *console, struct lau
     return status;
 }
 
+void trial_fini(struct trial *trial)
+{
+    commits_fini(&trial->commits);
+    strbuf_fini(&trial->failures);
+}
+
 int trial_run(struct trial *trial, struct console *console, struct launch *launch,
               struct strbuf *error)
 {
-    commits_fini(&trial->commits);
+    trial_fini(trial);
     trial->commits = (struct commits){0};
     file_remove_tree(trial->folder);
     const int output = redirect_stream(trial, STDOUT_FILENO, RESULTS_OUTPUT, error);
@@ -105,9 +112,11 @@ static void read_lines(const struct trial *trial, const char *name, struct strbu
     file_read(path_format(path, "%s%s", trial->folder, name), SIZE_MAX, &text);
     for (struct rd rest = text_reader(&text); rd_left(&rest) > 0;) {
         string_of_rest(line, sizeof(line), texts_next_line(&rest));
-        if (!strstr(line, TRIAL_CHECKPOINTS) || strstr(line, "is not stored"))
+        if (!strstr(line, TRIAL_CHECKPOINTS))
             words_add(lines, line);
     }
+    if (str_equal(name, RESULTS_ERRORS))
+        text_append(lines, &trial->failures);
     strbuf_fini(&text);
 }
 

@@ -21,6 +21,7 @@ struct trial {
      * They may be past it by then, so the run's output and files mean nothing. 0 = no limit. */
     int64_t deadline_ms;
     struct commits commits;
+    struct strbuf failures; /* word list: the messages about commits that were not stored */
     bool has_failed;
     char shared_file[2 * PATH_BYTES]; /* the message about a read that may be stale, or "" */
 };
@@ -30,6 +31,7 @@ struct trial {
  * test itself cannot go on. */
 int trial_run(struct trial *trial, struct console *console, struct launch *launch,
               struct strbuf *error);
+void trial_fini(struct trial *trial);
 /* Prints the last lines of its standard error and output. */
 void trial_show_end(const struct trial *trial);
 /* Prints the messages of the console that begin with |prefix|, except those in the word list
