@@ -21,7 +21,7 @@ int sim_spawn_ask(struct sim_task *task, const char *file, int flags, const char
     struct spawn *spawn = map_make(spawns, spawns->count + 1, sizeof(*spawn));
     CHECK(spawn);
     *spawn = (struct spawn){.spawner = task->tid, .allowed = (uint32_t)count};
-    spawn->wait = client_spawn(task->client, file, argv, flags, where, count, NULL);
+    spawn->wait = client_spawn(task->client, file, argv, flags, where, count, NULL, NULL);
     return spawn->wait;
 }
 

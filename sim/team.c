@@ -148,9 +148,10 @@ static void start(struct run *run, struct sim_world *world)
     sim_run_for(world, SIM_NS_PER_MS);
     launcher->listen = spawned;
     launcher->listener = team;
-    sim_task_track(launcher,
-                   client_spawn(launcher->client, "member", NULL, 0, "", (int)team->size, NULL),
-                   TM_SPAWN);
+    sim_task_track(
+        launcher,
+        client_spawn(launcher->client, "member", NULL, 0, "", (int)team->size, NULL, NULL),
+        TM_SPAWN);
     while (!team->roster || !living(team, 0))
         CHECK(sim_step(world, UINT64_MAX));
 }

@@ -10,6 +10,7 @@
 #include "system/disk.h"
 #include "system/memfile.h"
 #include "team/image.h"
+#include "wire/records.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "console/launch/linked.h"
 #include "system/traits.h"
+#include "wire/caller.h"
 
 #include <string.h>
 
@@ -39,11 +40,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char *text = mem_strndup((const char *)data, size);
     const char *end = text + strlen(text);
-    struct owner owner;
-    size_t length;
-    read_traits(owner_parse(&owner, text) ? owner.traits : text);
-    for (const char *at = text, *variable; (variable = owner_login_next(&at, &length));)
-        CHECK(variable > text && variable + length <= end);
+    struct arena arena = {0};
+    const struct wire_caller *caller = caller_in(caller_parse(&arena, text));
+    read_traits(caller->owner.count > 0 ? caller_owner(caller)->traits : text);
+    (void)caller_locate_rank(caller, caller->first_index);
+    arena_fini(&arena);
     const char *rest = folder_address_rest(text, text + strcspn(text, "/"));
     CHECK(!rest || (rest >= text && rest <= end));
     read_program(data, size);

@@ -55,7 +55,7 @@ else:
 
 SCRIPT_VARIABLE = b"PVM_SCRIPT"  # its text, for a host that lacks the file or has another
 CONDA_VARIABLE = b"PVM_BROUGHT_CONDA"  # for a worker in a shipped environment, its folder
-_BY_NAME = os.fsencode("PVMCALLERNAME=setup:" + os.path.basename(os.path.realpath(sys.executable)))
+_COMMAND = os.path.basename(os.path.realpath(sys.executable))
 _ABSENT = os.devnull + "/python"
 _OUTPUT_OPTIONS = lib.PvmOutputTid, lib.PvmOutputContext, lib.PvmOutputCode
 _options_lock = Lock()  # the options hold for all threads
@@ -126,15 +126,16 @@ def with_own_home(command: list[str]) -> list[str]:
 
 
 def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int, sink: Sink | None,
-                variables: list[bytes] | None, flags: int) -> tuple[list[int], errors.Error | None]:
+                variables: list[bytes] | None, flags: int, demand: int,
+                command: str | None) -> tuple[list[int], errors.Error | None]:
     tids = array("i", [0] * count)
     with _options_lock:
         values = (lib.mytid(), *sink) if sink else ()
         previous = [lib.setopt(*pair) for pair in zip(_OUTPUT_OPTIONS, values)]
         try:
             words = program, list(args), flags | (lib.PvmTaskHost if host else 0), host, count, tids
-            started = (_core.calls["spawn_with"](*words, variables) if variables
-                       else lib.spawn(*words))
+            started = (_core.calls["spawn_with"](*words, variables or [], command, demand)
+                       if variables or command or demand else lib.spawn(*words))
             reason = lib.reason().strip()
         finally:
             for pair in zip(_OUTPUT_OPTIONS, previous):
@@ -146,15 +147,15 @@ def _spawn_some(program: str, args: Sequence[str], host: str | None, count: int,
 
 def spawn(program: str, args: Sequence[str], host: str | None = None, count: int = 1,
           sink: Sink | None = None, variables: list[bytes] | None = None,
-          flags: int = 0) -> list[int]:
+          flags: int = 0, demand: int = 0) -> list[int]:
     """Starts all tasks or none. A host that lacks this interpreter uses python3 of its PATH. In
     place of the system's interpreter, a host with setup= takes its first one of that version."""
-    if program == sys.executable and os.path.dirname(program) in ("/usr/bin", "/bin"):
-        variables = [*(variables or ()), _BY_NAME]
-    tids, error = _spawn_some(program, args, host, count, sink, variables, flags)
+    is_systems = program == sys.executable and os.path.dirname(program) in ("/usr/bin", "/bin")
+    tids, error = _spawn_some(program, args, host, count, sink, variables, flags, demand,
+                              _COMMAND if is_systems else None)
     if program in (sys.executable, _ABSENT) and isinstance(error, errors.NoProgram):
         more, error = _spawn_some("/usr/bin/env", ["python3", *args], host, count - len(tids), sink,
-                                  [each for each in variables or () if each != _BY_NAME], flags)
+                                  variables, flags, demand, None)
         tids += more
     if error:
         for tid in tids:

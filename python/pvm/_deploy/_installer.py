@@ -87,11 +87,12 @@ class Place(NamedTuple):
         return "/bin/sh", ["-c", self.command + ' "$@"', "sh", *filter(None, [self.python]), *words]
 
     def spawn(self, channel: p.Channel, words: list[str], host: str, count: int = 1,
-              variables: Iterable[bytes] = (), flags: int = 0) -> list[int]:
+              variables: Iterable[bytes] = (), flags: int = 0, demand: int = 0) -> list[int]:
         """The tasks begin in the channel's context, where their output arrives too."""
         with _session.in_context(channel.context):
             return _launch.spawn(*self.call(words), host, count, (channel.context, p.OUTPUT),
-                                 _folder.only_if_named([*variables, *self.variables]), flags)
+                                 _folder.only_if_named([*variables, *self.variables]), flags,
+                                 demand)
 
 
 class Installer:

@@ -52,7 +52,7 @@ class Cluster:
                  needs: Needs | None = None) -> None:
         """With `needs` it is one of the `specials` of the host's Cluster."""
         self._engine, self._pool, self._host, self._tid = engine, engine.pool, host, tid
-        self.key = random.SystemRandom().getrandbits(31) | 1 << 31
+        self.key = random.SystemRandom().getrandbits(30) | 1 << 30  # no tid, and a C int
         self.size = size  # of slurm=
         self._needs = needs
         self.specials: dict[Needs, Cluster] = {}

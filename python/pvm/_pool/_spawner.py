@@ -114,11 +114,11 @@ class Spawner:
         arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, home=place.home,
                                              folder="" if origin.folder_names else origin.folder)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
-        if cluster := spawn.host.cluster:
-            unbound.append(b"PVMDEMAND=%d" % cluster.of_workers(needs).key)
+        demand = spawn.host.cluster.of_workers(needs).key if spawn.host.cluster else 0
         try:
             tids = place.spawn(channel, origin.flags + arguments, name, spawn.size,
-                               self._installer.variables(origin.variables, place) + unbound)
+                               self._installer.variables(origin.variables, place) + unbound,
+                               demand=demand)
         except errors.Error as error:
             self._installer.doubt(name, place)
             return partial(self._not_spawned, spawn, f"{name}: {error}")

@@ -6,9 +6,6 @@
 
 #include "base/program.h"
 
-/* A daemon adds this to its own questions: the path of the code that a spawn names. */
-#define PROGRAM_CALLER_SCRIPT PROGRAM_CALLER "SCRIPT="
-
 /* The variables that decide which libraries a program loads. */
 #define LOADER_PATH "LD_LIBRARY_PATH="
 #define LOADER_PRELOAD "LD_PRELOAD="

@@ -12,9 +12,8 @@
 /* A name that ends with * stands for all that begin so. */
 static const char *const *const of_task = NAMES(
     "PVMSOCK", "PVMEPID", "PVMCTX", "PVMPROXIED", "PVMSPAWNWD", "PVMD_PROFILE_*", "PVM_ARCH",
-    "PVM_NODE*", "PVM_TID", "PVM_TMP", "PVM_VMID", "PWD", "PVMOWNER", "PVMLOGIN", "PVMFIRST",
-    "PVMAGENT", "PVMNOJOB", "PVM_HOST_*", "PVMCHECKPOINT", "PVMFOLDER*", "PVMCALLERSLOTS",
-    "PVMCALLERBUILD", (PROGRAM_CALLER_NAME), "PVMHOOK*", "PVMRANK*", (THRESHOLDS_OF_HOSTS));
+    "PVM_NODE*", "PVM_TID", "PVM_TMP", "PVM_VMID", "PWD", "PVMOWNER", "PVMAGENT", "PVMNOJOB",
+    "PVM_HOST_*", "PVMCHECKPOINT", "PVMFOLDER*", "PVMHOOK*", "PVMRANK*", (THRESHOLDS_OF_HOSTS));
 static const char *const *const of_node = NAMES(
     "HOSTNAME", "TMPDIR", "SLURM_*", "SLURMD_*", "SRUN_*", "PBS_*", "LSB_*", "SGE_*", "PMI_*",
     "PMIX_*", "SLINGSHOT_*", "CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",

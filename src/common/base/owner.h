@@ -1,19 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The exchange between `pvm PROGRAM`, the owner, and the daemons of its tasks. They use
- * variables and ordinary messages, so a daemon that knows no owners still starts the tasks.
- *
- * The owner exports these variables. Its first tasks pass all but the last on to their descendants.
- *
- *   PVMOWNER  struct owner
- *   PVMLOGIN  the owner's variables that belong to its host (base/environment.h). Its presence says
- *             that the spawn has brought all others.
- *   PVMFIRST  asks for PVM_INDEX and PVM_COUNT, and with the value "input" for a standard input
- *
- * Two more are only for the owner's daemon (base/program.h):
- *
- *   PVMCALLERSLOTS  pairs of a daemon's tid and a count, in decimal: these hosts are filled first
- *   PVMCALLERBUILD  a description of the program, in hexadecimal: no other build may run
+ * The exchange between `pvm PROGRAM`, the owner, and the daemons of its tasks. The owner describes
+ * its process in the record of its spawn (wire/caller.h), and its first tasks pass that description
+ * on to their descendants. All else goes by ordinary messages, which keep their order with output.
  *
  * Fields are in the default encoding; a u64 is two words. Daemons send output messages (pvmproto.h)
  * with OWNER_TAG. Each begins with int tid and int operation, and has more fields than usual:
@@ -21,9 +10,9 @@
  *   TO_NEW       int parent, int sends_output, u64 ticket, string compute_node,
  *                int is_replacement, int index (-1 unless it is or replaces a first task)
  *   a count      byte data[count], int stream (1 or 2)
- *   TO_EOF       int wait_status, int was_lost_with_node, int has_called_pvm_exit; older daemons
- *                omit the last, and the second unless it is 1. If Slurm has cut the task, any sink
- *                gets these, and int cause, int is_warning, int is_first, string text: pool/taken.h
+ *   TO_EOF       int wait_status, int was_lost_with_node, int has_called_pvm_exit. If Slurm has cut
+ *                the task, any sink gets these, and int cause, int is_warning, int is_first, string
+ *                text: pool/taken.h
  *   OWNER_TAKEN  none: the task's pipe has taken a piece of input
  *   OWNER_MET    int other_tid, int other_owner, string group: both tasks are in that group
  *   OWNER_HALTS  none: the task gets SIGTERM, because the virtual machine halts
@@ -59,21 +48,14 @@
  * then asks whether its owner was killed, with OWNER_NO_SEAT and that owner's tid.
  *
  * A task is passive if it has no thread, child or alarm that could end its wait. An owner asks by
- * a TC_NOOP with the word OWNER_TAG_PASSIVE, and gets 1 or 0 with that tag. Older libraries are
- * silent.
+ * a TC_NOOP with the word OWNER_TAG_PASSIVE, and gets 1 or 0 with that tag.
  */
 #ifndef BASE_OWNER_H
 #define BASE_OWNER_H
 
-#include "base/str.h"
-
 #include <stdbool.h>
 
 #define OWNER_VARIABLE "PVMOWNER"
-#define OWNER_LOGIN "PVMLOGIN"
-#define OWNER_FIRST "PVMFIRST"
-#define OWNER_SLOTS "PVMCALLERSLOTS"
-#define OWNER_BUILD "PVMCALLERBUILD"
 
 enum {
     OWNER_TAG = -0x50000001, /* TO_STATUS_LAST */
@@ -94,32 +76,11 @@ enum {
     OWNER_PIECE_BYTES = 60 * 1024, /* of input or output in one message */
     OWNER_PIECES_MAX = 8,          /* of input that are not yet taken */
     OWNER_REASON_BYTES = 1024,
-    OWNER_WORD_BYTES = 2048
+    OWNER_WORD_BYTES = 2048 /* of the name of its computer */
 };
-
-/* The words have no blanks. */
-struct owner {
-    uint32_t tid;
-    bool parts_streams; /* its standard output and error are not one file */
-    char computer[OWNER_WORD_BYTES];
-    char traits[OWNER_WORD_BYTES]; /* system/traits.h */
-    /* With --copy-folder it is a table: for each host FOLDER_SEPARATOR (system/folder_mark.h) and
-     * its name, then that separator and the folder of its tasks. */
-    const char *directory;
-};
-
-void owner_format(struct strbuf *text, const struct owner *owner);
-/* Returns false if |text| is NULL or invalid. The directory points into it. */
-bool owner_parse(struct owner *owner, const char *text);
 
 /* True if the process is, or descends from, one of several tasks that PVM_INDEX numbers. The first
  * such process to enrol becomes that task. |variable| is getenv(). */
 bool owner_is_one_of_several(char *(*variable)(const char *name));
-
-/* Appends |variable|, NAME=value, to the value of PVMLOGIN. */
-void owner_login_add(struct strbuf *text, const char *variable);
-/* Returns the variable at *|at|, which has *|length| bytes and no NUL, and advances. Returns NULL
- * at the end, or if the rest is invalid. */
-const char *owner_login_next(const char **at, size_t *length);
 
 #endif

@@ -17,19 +17,8 @@
 
 #include <stdbool.h>
 
-/* A spawner adds these variables for the daemons; its tasks do not get them. */
-#define PROGRAM_CALLER "PVMCALLER"
-#define PROGRAM_CALLER_FOLDER PROGRAM_CALLER "WD=" /* if it names a relative path */
-#define PROGRAM_CALLER_COPY PROGRAM_CALLER "COPY=" /* its own path, if that is in a cache */
-#define PROGRAM_CALLER_VIEW PROGRAM_CALLER "VIEW=" /* base/mounted.h */
-#define PROGRAM_CALLER_ROOT PROGRAM_CALLER "ROOT=" /* stands for / in the paths of the files */
-/* The user has not asked for this file, but for the program that this name finds in PATH. */
-#define PROGRAM_CALLER_NAME PROGRAM_CALLER "NAME"
-#define PROGRAM_NAME_IF_SETUP "setup:" /* before that name: only on a host with setup= */
-/* And a task that starts processes itself adds these. */
-#define PROGRAM_CALLER_STARTS PROGRAM_CALLER "STARTS=" /* no shell can change the environment */
-#define PROGRAM_CALLER_LACKS PROGRAM_CALLER "LACKS="   /* the loader_verdict of its compute node */
-#define PROGRAM_CALLER_ASKS PROGRAM_CALLER "ASKS="     /* only tell which libraries would be sent */
+/* For a job of `pvm run`: the path in the cache from which its program has come. */
+#define PROGRAM_COPY_VARIABLE "PVMCACHED"
 
 #define PROGRAM_HOOK "libpvm-hook.so" /* system/load_hook.h, in an entry of its own */
 #define PROGRAM_CACHE "programs"

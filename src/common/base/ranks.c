@@ -1,67 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the plan of a run, and writes and reads the variables by which launchers mark a rank. */
+/* Writes and reads the variables by which launchers mark a rank. */
 #include "base/ranks.h"
 
 #include "base/names.h"
 #include "base/owner.h"
 #include "base/setting.h"
 
-#include <inttypes.h>
-
 /* MPICH and its relatives talk to their launcher through this descriptor, which no process has. */
 #define UNUSABLE_PMI_FD "2147483647"
 
 typedef char *lookup_f(const char *name);
-
-/* Returns 0 at the end of the text. */
-static uint32_t take_number(const char **at)
-{
-    char *end;
-    const uintmax_t number = strtoumax(*at, &end, 10);
-    *at = end;
-    return (uint32_t)MIN_OF(number, INT32_MAX);
-}
-
-struct run {
-    uint32_t computer, count;
-};
-
-static bool take_run(const char **at, struct run *run)
-{
-    run->computer = take_number(at);
-    run->count = take_number(at);
-    return run->count > 0;
-}
-
-static void count_neighbours(const char *runs, uint32_t computer, struct rank_place *place)
-{
-    uint64_t first = 0;
-    for (struct run run; take_run(&runs, &run); first += run.count) {
-        if (run.computer != computer)
-            continue;
-        place->local_size += run.count;
-        if (first < place->rank)
-            place->local_rank += (uint32_t)MIN_OF(run.count, place->rank - first);
-    }
-}
-
-bool ranks_locate(const char *plan, uint32_t index, struct rank_place *place)
-{
-    if (!plan)
-        return false;
-    *place = (struct rank_place){.rank = take_number(&plan) + index};
-    place->size = take_number(&plan);
-    place->program = take_number(&plan);
-    struct run run = {0};
-    uint64_t end = 0;
-    for (const char *at = plan; end <= place->rank && take_run(&at, &run);)
-        end += run.count;
-    if (place->rank >= end || place->rank >= place->size)
-        return false;
-    if (run.computer)
-        count_neighbours(plan, run.computer, place);
-    return true;
-}
 
 void ranks_add_variables(const struct rank_place *place, struct strbuf *variables)
 {
@@ -76,7 +24,8 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
                    {"OMPI_UNIVERSE_SIZE", place->size}};
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
         strbuf_addf(variables, "%s=%u%c", numbers[i].name, numbers[i].value, 0);
-    strbuf_addf(variables, RANKS_VARIABLE "=%u %u%c", place->rank, place->program, 0);
+    strbuf_addf(variables, RANKS_VARIABLE "=%u %u %u%c", place->rank, place->program,
+                place->launcher, 0);
     if (place->size == 1)
         return;
     /* Another MPI would run alone as rank 0 in each process. With these its MPI_Init() fails. Open

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The protocol between `pvm mpirun`, the daemons and the MPI library. The ranks are the first tasks
- * of an owner (base/owner.h), which spawns each program of its command line with these variables:
+ * of an owner (base/owner.h). It spawns each program of its command line, and tells the daemons the
+ * places of the ranks in the record of that spawn (wire/caller.h).
  *
- *   PVMCALLERRANKS  FIRST SIZE PROGRAM: the rank of the spawn's first task, the number of all
- *                   ranks, and the number of the program. Then come pairs COMPUTER COUNT, for all
- *                   ranks in order. COMPUTER is a number from 1, or 0 if Slurm has yet to choose.
- *   PVMCALLERNODES  in a Slurm job, the node of each task of the spawn, or -, between blanks
- *
- * The daemon gives each rank PVMRANK, which is "RANK PROGRAM". MPI_Init() empties that variable, so
- * that the rank's children do not take its place.
+ * The daemon gives each rank PVMRANK, which is "RANK PROGRAM OWNER". MPI_Init() empties that
+ * variable, so that the rank's children do not take its place.
  *
  * Ranks and owner then exchange these messages, in context 0:
  *
@@ -25,8 +21,6 @@
 
 #include "base/program.h"
 
-#define RANKS_PLAN PROGRAM_CALLER "RANKS="
-#define RANKS_NODES PROGRAM_CALLER "NODES="
 #define RANKS_VARIABLE "PVMRANK"
 
 /* Below the directory of PVM's libraries. */
@@ -45,12 +39,10 @@ enum {
 
 struct rank_place {
     uint32_t rank, size, program;
-    uint32_t local_rank, local_size; /* on its computer; both are 0 if the plan does not tell */
+    uint32_t local_rank, local_size; /* on its computer; both are 0 while that is unknown */
+    uint32_t launcher;               /* its tid */
 };
 
-/* Finds task |index| of a spawn in the value of RANKS_PLAN. Returns false if |plan| is NULL or
- * lacks that task. */
-bool ranks_locate(const char *plan, uint32_t index, struct rank_place *place);
 /* Appends the variables of a rank, each with its NUL; at most RANKS_VARIABLES_MAX. */
 void ranks_add_variables(const struct rank_place *place, struct strbuf *variables);
 /* Returns the name of another launcher that has started this process as one of several ranks, or

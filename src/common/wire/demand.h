@@ -21,11 +21,10 @@
  * `extra_queue` says why the request for an extra allocation waits too.
  * `shortage` is the last failure that a process limit of the host has caused.
  * If `queue` tells of a failed submission, `retry` says what follows (pool/slurm_retry.h).
- * A spawn with the KEY in DEMAND_VARIABLE takes free places, and never waits. */
+ * A spawn with the KEY in its record (wire/caller.h) takes free places, and never waits. */
 #ifndef WIRE_DEMAND_H
 #define WIRE_DEMAND_H
 
 #define DEMAND_TOPIC "demand "
-#define DEMAND_VARIABLE "PVMDEMAND"
 
 #endif

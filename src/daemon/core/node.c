@@ -175,6 +175,7 @@ static const struct peer_rule {
     [DM_ASK_ALL_APPLIED] = {all_applied_question, FROM_HOST},
     [DM_SPAWN] = {start_request, FROM_HOST},
     [DM_SPAWNED] = {spawn_answer, FROM_HOST},
+    [DM_OWNER] = {owner_message, FROM_HOST},
     [DM_SPAWNED_TRACED] = {spawn_traced_answer, FROM_HOST},
     [DM_TASKS] = {tasks_question, FROM_HOST},
     [DM_TASKLIST] = {tasks_answer, FROM_HOST},

@@ -337,7 +337,6 @@ static int set_environment(const struct parts *parts)
     unsetenv(HOLDERS_VARIABLE);
     unsetenv(HOLDERS_STARTER);
     unsetenv(OWNER_VARIABLE);
-    unsetenv(OWNER_LOGIN);
     unsetenv(FOLDER_VARIABLE);
     unsetenv(FOLDER_HERE);
     unsetenv(FOLDER_ORIGIN);

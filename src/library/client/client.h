@@ -523,7 +523,8 @@ void client_forget(struct client *client, int wait);
 /* These requests check their parameters and return a wait number or an error. |argv| and
  * |environment| end with NULL and may be NULL. */
 int client_spawn(struct client *client, const char *file, char *const *argv, int flags,
-                 const char *where, int count, char *const *environment);
+                 const char *where, int count, char *const *environment,
+                 const struct wire_caller *caller);
 int client_addhosts(struct client *client, char *const *names, int count);
 int client_delhosts(struct client *client, char *const *names, int count);
 int client_mstat(struct client *client, const char *host);

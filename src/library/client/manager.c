@@ -5,6 +5,7 @@
 
 #include "client/send.h"
 #include "client/state.h"
+#include "wire/caller.h"
 #include "wire/packed.h"
 
 #include <string.h>
@@ -45,10 +46,18 @@ static void write_spawn(struct wr *wr, const struct message *request)
         pack_int(wr, spawn->sinks.items[i].tag);
     }
     str_format(context, sizeof(context), "PVMCTX=0x%x", spawn->context);
-    pack_int(wr, (int32_t)spawn->environment.count + 1);
+    pack_int(wr, (int32_t)(spawn->environment.count + spawn->caller.count + 1));
     for (size_t i = 0; i < spawn->environment.count; i++)
         pack_text(wr, spawn->environment.items[i]);
     pack_text(wr, context);
+    if (spawn->caller.count == 0)
+        return;
+    struct strbuf variable = {0};
+    strbuf_addf(&variable, CALLER_VARIABLE "=");
+    caller_format(&variable, spawn->caller.items);
+    pack_text(wr, strbuf_text(&variable));
+    wr->bad |= variable.failed;
+    strbuf_fini(&variable);
 }
 
 /* ---- answers ---- */

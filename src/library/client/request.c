@@ -363,7 +363,8 @@ static bool has_overlong(const struct wire_texts *texts)
 }
 
 int client_spawn(struct client *client, const char *file, char *const *argv, int flags,
-                 const char *where, int count, char *const *environment)
+                 const char *where, int count, char *const *environment,
+                 const struct wire_caller *caller)
 {
     if (count < 1 || count > SPAWN_COUNT_MAX || !file)
         return CLIENT_PvmBadParam;
@@ -381,6 +382,7 @@ int client_spawn(struct client *client, const char *file, char *const *argv, int
                 .environment = texts_of(environment),
                 .context = (uint32_t)client->thread->context,
                 .sinks = {.count = 2, .items = sinks},
+                .caller = {.count = caller ? 1 : 0, .items = caller},
             },
     };
     if (has_overlong(&message.tm_spawn.argv) || has_overlong(&message.tm_spawn.environment))

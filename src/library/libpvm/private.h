@@ -46,6 +46,9 @@ void pvmi_skip_fences(int is_on);
  * only megabytes of long messages open one, and no send waits: later calls write the rest. */
 void pvmi_route_only_bulk(void);
 
+/* What a caller tells the daemons: wire/caller.h. The calls that take one accept NULL. */
+struct wire_caller;
+
 /* A program that travels (base/program.h), for a task that starts its processes itself. */
 struct pvmi_program {
     const void *description;
@@ -58,7 +61,14 @@ struct pvmi_program {
  * one, it provides that program of the host of the task |origin|; |file| is this host's own or "".
  * |variables| are those of its processes. Returns 0 or an error. The result in |program| is valid
  * until the thread's next call. */
-int pvmi_program(struct pvmi_program *program, const char *file, int origin, char **variables);
+int pvmi_program(struct pvmi_program *program, const char *file, int origin, char **variables,
+                 const struct wire_caller *caller);
+
+/* As pvm_spawn(), with further |variables| NAME=value for the tasks. They hide those of this
+ * process, even PVM_EXPORT. The call adds the inherited owner to |caller| unless that has one, and
+ * sets its directory, view and copy. */
+int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, int *tids,
+                    char **variables, const struct wire_caller *caller);
 
 /* ---- temporary virtual machines (core/replicated/holders.h) ----
  *
@@ -75,10 +85,6 @@ int pvmi_release(int hold);
 
 /* ---- the Python package ---- */
 
-/* As pvm_spawn(), with further |variables| NAME=value for the tasks. An export would have to change
- * the environment under the program's other threads. */
-int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, int *tids,
-                    char **variables);
 /* As pvm_psend() of bytes. The package tells the type of the items by |wait_id|. */
 int pvmi_psend_marked(int tid, int tag, void *bytes, int length, int wait_id);
 /* As pvm_trecv(), but a long body from shared memory may be in |memory| already, so that unpacking

@@ -4,7 +4,6 @@
 
 #include "base/each.h"
 #include "base/mem.h"
-#include "base/owner.h"
 #include "base/ranks.h"
 
 #include <pvm3.h>
@@ -48,17 +47,16 @@ static bool receive_table(int launcher, struct launched *launched)
     return true;
 }
 
-static bool meet_ranks(struct launched *launched)
+static bool meet_ranks(struct launched *launched, int launcher)
 {
-    struct owner owner;
-    if (!owner_parse(&owner, getenv(OWNER_VARIABLE)) || pvm_mytid() < 0)
+    if (pvm_mytid() < 0)
         return false;
     const int context = begin_report();
-    const bool has_met = pvm_send((int)owner.tid, RANKS_TAG_JOIN) >= 0 &&
-                         receive_table((int)owner.tid, launched);
+    const bool has_met = pvm_send(launcher, RANKS_TAG_JOIN) >= 0 &&
+                         receive_table(launcher, launched);
     pvm_setcontext(context);
     if (has_met)
-        launcher_tid = (int)owner.tid;
+        launcher_tid = launcher;
     return has_met;
 }
 
@@ -86,8 +84,9 @@ void launcher_join(struct launched *launched)
         return;
     }
     launched->rank = own_rank = (int)strtol(place, &rest, 10);
-    launched->appnum = (int)strtol(rest, NULL, 10);
-    if (setenv(RANKS_VARIABLE, "", 1) < 0 || !meet_ranks(launched))
+    launched->appnum = (int)strtol(rest, &rest, 10);
+    const int launcher = (int)strtol(rest, NULL, 10);
+    if (setenv(RANKS_VARIABLE, "", 1) < 0 || !meet_ranks(launched, launcher))
         launcher_abort(EXIT_FAILURE,
                        "MPI_Init cannot reach `pvm mpirun`. Check that it still runs, and that no "
                        "script removes the variables that begin with PVM");

@@ -6,6 +6,7 @@ import pytest
 
 from mpi_tools import library_of, need
 from mpirun_programs import build_for_other_library, build_rank
+from waiting import wait_until
 
 LOADER = """
     #include <dlfcn.h>
@@ -50,6 +51,28 @@ def test_ranks_do_not_wait_for_one_that_never_calls_mpi_init(vm):
     build_rank(vm)
     done = vm.sh("pvm mpirun -n 2 ./rank : -n 1 true", status=1)
     assert re.search(r"rank 2 on \S+ ended without calling MPI_Init", done.err)
+
+
+def test_each_program_has_its_own_variables_and_the_last_value_counts(vm):
+    vm.sh("A=0 pvm mpirun --mca mca_base_env_list B=1 -x A=1 -x A=2 -x B=3 -n 1 "
+          "sh -c 'echo a$A$B' : -n 1 sh -c 'echo b$A$B' | sort", out="a23\nb01\n",
+          err="-x A is only for the first program")
+
+
+def test_the_files_of_the_users_open_mpi_have_parameters(vm):
+    vm.write("mpi/bin/ompi_info", "#!/bin/sh\n")
+    vm.write("mpi/etc/openmpi-mca-params.conf", "\ufeff-x A=1\r\n-x B=1\r\nplm = isolated\r\n")
+    vm.write("more", "-x B=2\n")
+    vm.sh("PATH=$PWD/mpi/bin:$PATH pvm mpirun -am more -n 1 sh -c 'echo $A$B'", out="12\n")
+    vm.sh("iconv -t UTF-16 more >wide && pvm mpirun --mca mca_base_param_files wide echo ran",
+          out="", status=1, err="UTF-8")
+
+
+def test_the_record_of_a_spawn_passes_through_a_resource_manager(vm):
+    vm.env["PVM_RM"] = f"{vm.build.examples}/services/manager"
+    vm.start()
+    wait_until(lambda: "###_PVM_RM_###" in vm.sh("pvm names").out, "the manager has registered")
+    vm.sh("pvm mpirun -n 2 sh -c 'echo $OMPI_COMM_WORLD_RANK$PVMCALLER' | sort", out="0\n1\n")
 
 
 def test_only_rank_0_reads_the_input_and_lines_can_be_tagged(vm):

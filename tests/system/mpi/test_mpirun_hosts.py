@@ -6,6 +6,7 @@ import pytest
 
 from mpi_tools import HERE, library_of, need
 from mpirun_programs import build_for_other_library, build_rank
+from processes import await_end
 
 pytestmark = pytest.mark.faults
 
@@ -30,6 +31,21 @@ def test_a_lost_host_ends_the_run(vm, pair):
     assert run.stdout.readline() == b"last words\n"
     vm.sh("pvm spawn -south /bin/sh -c 'kill -9 $PPID' || true")
     assert re.search("rank 1 on south (was lost|ended)", vm.end(run, status=1).err)
+
+
+@pytest.mark.parametrize("loss", ["launcher", "computer"])
+def test_the_ranks_end_with_their_launcher(vm, hosts, pair, loss):
+    hosts.make("west")
+    vm.env["PVM_DEAD_AFTER"] = "2"
+    vm.sh("pvm add north south west")
+    run = vm.begin("exec pvm mpirun --host north,south sh -c 'trap \"\" TERM; echo $$; sleep 999'")
+    ranks = [int(run.stdout.readline()) for _ in pair]
+    if loss == "computer":
+        vm.sh("pvm spawn -. /bin/sh -c 'kill -9 $PPID' || true")
+    else:
+        run.kill()
+    await_end(*ranks)
+    run.communicate()
 
 
 def test_the_users_own_open_mpi_is_not_sent(vm, pair):

@@ -27,6 +27,7 @@
 #include "run/protocol/live_run.h"
 #include "run/util/system.h"
 #include "run/util/termseq.h"
+#include "wire/caller.h"
 #include "wire/msgs.h"
 #include "wire/tid.h"
 
@@ -476,11 +477,13 @@ static void describe_program(struct gateway *gateway, const struct record *recor
     char **words = words_array(&body);
     const uint64_t question = record->number; /* comes back in the answer */
     struct pvmi_program program = {0};
-    if (pvmi_program(&program, words[0], 0, words + 1) < 0)
+    struct arena arena = {0};
+    if (pvmi_program(&program, words[1], 0, words + 2, caller_parse(&arena, *words).items) < 0)
         channel_say(&gateway->channel, RECORD_NOTE, "each host runs its own program: %s",
                     program.text);
     record_put(&gateway->channel.out, RECORD_PROGRAM, question, program.description,
                program.length);
+    arena_fini(&arena);
     mem_free((void *)words);
     strbuf_fini(&body);
 }

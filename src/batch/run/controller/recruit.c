@@ -8,6 +8,7 @@
 #include "os/starter_ssh.h"
 #include "run/protocol/live_run.h"
 #include "run/protocol/machine.h"
+#include "wire/caller.h"
 #include "wire/demand.h"
 
 #include <inttypes.h>
@@ -45,7 +46,7 @@ static void export_variable(char *name, const char *value)
 }
 
 static int spawn_workers(const struct options *options, int gateway, struct spawn_place place,
-                         int count, int *tids)
+                         unsigned demand, int count, int *tids)
 {
     char address[16];
     char id[ID_BYTES];
@@ -60,17 +61,19 @@ static int spawn_workers(const struct options *options, int gateway, struct spaw
         export_variable("PVM_TID", "");
     else if (!options->launch)
         export_variable("PVM_BIND", "none"); /* a worker uses all processors of its node */
-    return pvm_spawn(WORKER_PROGRAM, argv, place.flags | (options->copies ? PvmNoSpawnParent : 0),
-                     (char *)place.where, count, tids);
+    return pvmi_spawn_with(WORKER_PROGRAM, argv,
+                           place.flags | (options->copies ? PvmNoSpawnParent : 0),
+                           (char *)place.where, count, tids, NULL,
+                           demand ? &(struct wire_caller){.demand = demand} : NULL);
 }
 
 static int spawn_and_report(const struct options *options, int gateway, int host,
-                            struct spawn_place place, int missing)
+                            struct spawn_place place, unsigned demand, int missing)
 {
     char reason[RECRUIT_REASON_BYTES] = "";
     const int wanted = MAX_OF(missing, 0);
     int *tids = allocate((size_t)wanted + 1, sizeof(*tids));
-    const int status = wanted ? spawn_workers(options, gateway, place, wanted, tids) : 0;
+    const int status = wanted ? spawn_workers(options, gateway, place, demand, wanted, tids) : 0;
     const int started = MAX_OF(status, 0);
     str_copy(reason, sizeof(reason), *pvm_reason() ? pvm_reason() : pvm_strerror());
     if (tids[started] == PvmNoFile)
@@ -100,11 +103,10 @@ void recruit_leave(const struct options *options, int host)
 static int serve_cluster(const struct options *options, int gateway, int host,
                          struct spawn_place place)
 {
-    char key[16], topic[256], answer[RECRUIT_REASON_BYTES] = "", *report;
+    char topic[256], answer[RECRUIT_REASON_BYTES] = "", *report;
     struct strbuf words = {0};
     int tag, missing;
-    str_format(key, sizeof(key), "%u", demand_key(options, gateway));
-    export_variable(DEMAND_VARIABLE, key);
+    const unsigned key = demand_key(options, gateway);
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &gateway);
     for (bool is_first = true;; is_first = false, poll(NULL, 0, DEMAND_PAUSE_MS)) {
         batch_pack(answer, strlen(answer));
@@ -115,7 +117,7 @@ static int serve_cluster(const struct options *options, int gateway, int host,
         batch_unpack(&words);
         if (is_first) /* only now does the controller read ahead */
             continue;
-        str_format(topic, sizeof(topic), DEMAND_TOPIC "%s %s", key, strbuf_text(&words));
+        str_format(topic, sizeof(topic), DEMAND_TOPIC "%u %s", key, strbuf_text(&words));
         if (pvm_inquire(topic, host, 0, &report) < 0)
             return -1;
         if (words.length == 0)
@@ -123,7 +125,7 @@ static int serve_cluster(const struct options *options, int gateway, int host,
         str_copy(answer, sizeof(answer), report);
         FACTS_EACH(facts, answer)
             if ((missing = (int)facts_number(&facts, "free", 0)))
-                spawn_and_report(options, gateway, host, place, missing);
+                spawn_and_report(options, gateway, host, place, key, missing);
     }
 }
 
@@ -153,7 +155,8 @@ pid_t recruit(const struct options *options, int host, struct spawn_place place,
         count = options->copies ? (int)options->copies : workers_of_host(host);
     const int status = count == NODES_ON_DEMAND && !options->is_nonall
                            ? serve_cluster(options, gateway, host, place)
-                           : spawn_and_report(options, gateway, host, place, abs(count) - present);
+                           : spawn_and_report(options, gateway, host, place, 0,
+                                              abs(count) - present);
     _exit(status < 0 || pvm_exit() < 0);
 }
 

@@ -15,7 +15,6 @@
 #include "base/mounted.h"
 #include "base/names.h"
 #include "base/program.h"
-#include "base/ranks.h"
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
@@ -27,6 +26,7 @@
 #include "run/util/tree.h"
 #include "settings/settings.h"
 #include "system/rand.h"
+#include "wire/caller.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -360,19 +360,17 @@ bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words)
         return false;
     const char *libraries = variable_of(plan, "LD_LIBRARY_PATH"), *dot = strstr(path, "/./");
     const char *copy = copy_setting(plan), *preload = variable_of(plan, "LD_PRELOAD");
+    caller_format(words, &(struct wire_caller){.directory = plan->folders.text,
+                                               .view = plan->view,
+                                               .root = plan->root,
+                                               .has_ranks = plan->options->description.has_ranks});
+    text_add(words, "", 1);
     text_addf(words, "%.*s%s%c", dot ? (int)(dot - path) : 0, path, dot ? dot + 2 : path, 0);
     text_addf(words, "LD_LIBRARY_PATH=%s%c", libraries ? libraries : "", 0);
-    text_addf(words, PROGRAM_CALLER_FOLDER "%s%c", plan->folders.text, 0);
-    if (plan->view)
-        text_addf(words, PROGRAM_CALLER_VIEW "%s%c", plan->view, 0);
     if (preload)
         text_addf(words, "LD_PRELOAD=%s%c", preload, 0);
     if (copy)
         text_addf(words, "PVM_COPY=%s%c", copy, 0);
-    if (plan->options->description.has_ranks)
-        words_add(words, RANKS_PLAN);
-    if (plan->root)
-        text_addf(words, PROGRAM_CALLER_ROOT "%s%c", plan->root, 0);
     return true;
 }
 

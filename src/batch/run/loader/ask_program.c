@@ -3,9 +3,9 @@
 #include "run/loader/ask_program.h"
 
 #include "base/command_words.h"
-#include "base/ranks.h"
 #include "os/fitted.h"
 #include "settings/settings.h"
+#include "wire/caller.h"
 #include "wire/tid.h"
 
 #include <pvm3.h>
@@ -30,17 +30,16 @@ int ask_program(const struct program_asking *asking, struct pvmi_program *progra
 {
     const struct pvmi_program question = *program;
     const bool is_on_node = tid_is_node((uint32_t)pvm_mytid()) || settings_text(SETTING_PVMAGENT);
-    char folder[PATH_BYTES + 32], how[64] = PROGRAM_CALLER_STARTS;
-    const char *variables[] = {
-        (RANKS_PLAN), asking->library_path, asking->preload, folder, how, asking->copy, NULL};
-    const char **asked = asking->is_for_ranks ? variables : variables + 1;
-    str_format(folder, sizeof(folder), PROGRAM_CALLER_FOLDER "%s", asking->folder);
+    const char *variables[] = {asking->library_path, asking->preload, asking->copy, NULL};
+    struct wire_caller caller = {.directory = asking->folder,
+                                 .has_ranks = asking->is_for_ranks,
+                                 .is_direct = asking->is_direct && !is_on_node};
     for (enum loader_verdict lacked = LOADER_ACCEPTS, verdict;; lacked = verdict) {
-        if (is_on_node || !asking->is_direct)
-            str_format(how, sizeof(how), PROGRAM_CALLER_LACKS "%d", (int)lacked);
+        caller.lacks = (uint8_t)lacked;
         *program = question;
         /* NOLINTNEXTLINE(performance-no-int-to-ptr): only drops the const, as for execve() */
-        const int status = pvmi_program(program, asking->own, asking->origin, (char **)asked);
+        const int status = pvmi_program(program, asking->own, asking->origin, (char **)variables,
+                                        &caller);
         if (status < 0)
             return status;
         if (*program->text)

@@ -20,6 +20,7 @@
 #include "system/file.h"
 #include "system/mapped_file.h"
 #include "system/self.h"
+#include "wire/caller.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -126,7 +127,8 @@ static bool describe_file(const struct load *load, const char *original, char **
         return read_file(path_format(path, "%.*s../description", length, load->real),
                          description) == 0;
     }
-    if (pvmi_program(&answer, load->real, 0, variables) < 0 ||
+    if (pvmi_program(&answer, load->real, 0, variables,
+                     &(struct wire_caller){.directory = load->here}) < 0 ||
         !program_read(&program, answer.description, answer.length))
         return false;
     program.files->name = move_path(original, load->parts[LOAD_OWN_FOLDER],
@@ -147,7 +149,7 @@ static bool ask_about(const struct load *load, const char *original, char **vari
                                           .folder = load->here,
                                           .library_path = variables[0],
                                           .preload = LOADER_PRELOAD,
-                                          .copy = variables[2],
+                                          .copy = variables[1],
                                           .is_direct = true,
                                           .warnings = &warnings};
     bool is_served = false;
@@ -176,8 +178,7 @@ int borrow_main(char **words)
     load_init(&load, words);
     take_daemons_view(&load);
     unsetenv("PVMEPID"); /* it is for the program */
-    text_addf(&given, LOADER_PATH "%s%c" PROGRAM_CALLER_FOLDER "%s%c", load.library_path, 0,
-              load.here, 0);
+    text_addf(&given, LOADER_PATH "%s%c", load.library_path, 0);
     if (settings_text(SETTING_PVM_COPY))
         text_addf(&given, "PVM_COPY=%s%c", settings_text(SETTING_PVM_COPY), 0);
     char **variables = words_array(&given);

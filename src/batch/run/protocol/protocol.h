@@ -100,7 +100,7 @@ enum record_type {
     /* Controller to worker. */
     RECORD_ATTEMPT, /* of the next RECORD_JOB, unless that is its first */
     /* The program, which daemons bring: base/program.h. */
-    RECORD_DESCRIBE, /* to the gateway: any; word list of its path, then variables */
+    RECORD_DESCRIBE, /* to the gateway: any; word list of a record, its path and variables */
     RECORD_PROGRAM,  /* the answer: the same; its description, or none. To a worker: 1 if any
                         that the host has will do; the description */
     /* Controller to worker, before the probe. */

@@ -28,7 +28,7 @@ void job_locales_provide(struct workplace *place)
         return;
     locales_describe(&missing, !is_detached, &description);
     struct pvmi_program answer = {.description = description.text, .length = description.length};
-    if (pvmi_program(&answer, "", *place->loading.gateway, place->environment) < 0) {
+    if (pvmi_program(&answer, "", *place->loading.gateway, place->environment, NULL) < 0) {
         record_put_note(place->batch,
                         "it lacks the locale %s, which cannot be copied there" LOCALES_WARNING,
                         *missing.names);

@@ -353,17 +353,13 @@ static void rename_word(const struct request *request, const char *name)
 /* ---- the first word ---- */
 
 /* A job that spawns itself must name the cache's |copy| to its daemon, which would not find the
- * libraries of the file in the scratch folder. PVM_EXPORT does that with any release of libpvm. */
+ * libraries of the file in the scratch folder. */
 static void export_copy(struct job_program *program, const char *copy)
 {
-    const char *names = workplace_variable(program->place, "PVM_EXPORT=");
     if (program->exports.length > 0)
         return;
-    text_addf(&program->exports, PROGRAM_CALLER_COPY "%s%cPVM_EXPORT=%s%s%.*s%c", copy, 0,
-              names ? names : "", names ? ":" : "", (int)strlen(PROGRAM_CALLER_COPY) - 1,
-              PROGRAM_CALLER_COPY, 0);
-    WORDS_EACH(variable, &program->exports)
-        workplace_set_variable(program->place, variable);
+    text_addf(&program->exports, PROGRAM_COPY_VARIABLE "=%s", copy);
+    workplace_set_variable(program->place, program->exports.text);
 }
 
 /* Makes the jobs start the file of the answer. In the scratch folder it keeps the user's name, so

@@ -26,7 +26,7 @@ struct job_program {
     uint64_t stamp;
     struct strbuf words;     /* of the template as it came */
     struct strbuf libraries; /* the jobs' LD_LIBRARY_PATH, as a variable */
-    struct strbuf exports;   /* word list: the variables for a job that spawns itself */
+    struct strbuf exports;   /* the variable for a job that spawns itself */
     struct strbuf told;      /* word list: the warnings */
     struct provision provisions[1 + NAMED_CODE_MAX];
 };

@@ -16,6 +16,7 @@
 #include "run/util/same_path.h"
 #include "settings/settings.h"
 #include "system/self.h"
+#include "wire/caller.h"
 #include "wire/demand.h"
 
 #include <libgen.h>
@@ -101,13 +102,13 @@ static void report_slurm(struct strbuf *report)
 
 static void report_libraries(int parent, struct strbuf *report)
 {
-    char *variables[] = {PROGRAM_CALLER_ASKS, PROGRAM_CALLER_STARTS, NULL};
+    const struct wire_caller caller = {.only_asks = true, .is_direct = true};
     struct strbuf lines = {0};
     for (int length; pvm_upkint(&length, 1, 1) == 0 && length > 0;) {
         char *description = allocate((size_t)length, 1);
         struct pvmi_program program = {.description = description, .length = (size_t)length};
         if (pvm_upkbyte(description, length, 1) == 0)
-            pvmi_program(&program, "", parent, variables);
+            pvmi_program(&program, "", parent, NULL, &caller);
         if (program.text && *program.text)
             text_addf(&lines, "%s\n", program.text);
         mem_free(description);

@@ -122,6 +122,7 @@ struct owned {
     uint32_t index; /* in its spawn */
     bool is_first;  /* the owner has spawned it */
     bool has_input;
+    bool ends_with_owner;
     uint32_t input_pieces; /* that have come */
     uint64_t checkpoint;   /* a hash of the value of its CHECKPOINT_VARIABLE; 0 = it has none */
 };
@@ -129,17 +130,17 @@ struct owned {
 /* A process to start (API-30, API-31). */
 struct child_start {
     uint32_t tid;
-    const char *file;               /* searched along the path when it has no '/' */
-    const char *command;            /* PROGRAM_CALLER_NAME from another host, or NULL */
-    const char *directory;          /* "" = the daemon's */
-    bool debug;                     /* PvmTaskDebug: run the debugger with file and argv */
-    const char *const *argv;        /* without the program's name; NULL-terminated */
-    const char *const *environment; /* NAME=value, NULL-terminated: added to the daemon's own */
-    const char *compute_node;       /* NULL = this machine */
-    uint64_t allocation;            /* ticket of the allocation that holds the compute node */
-    struct pool_place place;        /* for its part of the processors and GPUs */
-    uint64_t proxy;                 /* ticket of the proxy it connects to; 0 = to the daemon */
-    bool is_proxy;                  /* start a proxy; the shell supplies the program */
+    const char *file;                 /* searched along the path when it has no '/' */
+    const struct wire_caller *caller; /* start_copy_caller() */
+    const char *directory;            /* "" = the daemon's */
+    bool debug;                       /* PvmTaskDebug: run the debugger with file and argv */
+    const char *const *argv;          /* without the program's name; NULL-terminated */
+    const char *const *environment;   /* NAME=value, NULL-terminated: added to the daemon's own */
+    const char *compute_node;         /* NULL = this machine */
+    uint64_t allocation;              /* ticket of the allocation that holds the compute node */
+    struct pool_place place;          /* for its part of the processors and GPUs */
+    uint64_t proxy;                   /* ticket of the proxy it connects to; 0 = to the daemon */
+    bool is_proxy;                    /* start a proxy; the shell supplies the program */
     struct owned owned;
     bool is_heard;                  /* its output goes to its owner */
     const struct program_found *found; /* NULL, or it has given |file| */
@@ -153,8 +154,8 @@ struct program_query {
     bool is_origin;      /* this host has made the description */
     bool is_other_build; /* the description has replaced one for the other processor */
     const char *file;
-    const char *command;            /* as in struct child_start */
-    const char *const *environment; /* of its tasks; NULL-terminated */
+    const struct wire_caller *caller; /* as in struct child_start */
+    const char *const *environment;   /* of its tasks; NULL-terminated */
     bool is_for_nodes;
     bool is_compared;   /* by other hosts or for replacements, so it needs digests */
     bool is_for_others; /* without a description other hosts could not start it */

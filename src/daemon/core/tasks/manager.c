@@ -61,6 +61,8 @@ void manager_exec(struct node *node, struct service_msg *service_msg)
         spawn.parent = STATUS_PARENT_NOT_SET;
     spawn.context = context_of(take_variable(&spawn.environment, "PVMCTX="));
     spawn.directory = take_variable(&spawn.environment, "PVMSPAWNWD=");
+    spawn.caller = caller_parse(&node->scratch,
+                                take_variable(&spawn.environment, CALLER_VARIABLE "="));
     start_part(node, asker, &spawn, NULL);
 }
 

@@ -414,9 +414,9 @@ static void explain_shortage(struct node *node, const struct wait *wait, uint32_
                          pool_size(pool), node->config.mpp.policy->rule);
 }
 
-static const char *demand_of(const struct wait *wait)
+static uint32_t demand_of(const struct wait *wait)
 {
-    return start_find_variable(&wait->request.dm_spawn.environment, DEMAND_VARIABLE "=");
+    return caller_in(wait->request.dm_spawn.caller)->demand;
 }
 
 /* Starts the tasks of |wait| or, unless there was a |refusal|, requests nodes for them. */
@@ -428,8 +428,7 @@ static void serve_spawn(struct node *node, struct wait *wait, const struct refus
     struct pool_place *sorted = arena_calloc(&node->scratch, count, sizeof(*sorted));
     uint32_t placed = 0;
     if (places && sorted && demand_of(wait)) {
-        placed = pool_place_demanded(&mpp->pool, (uint32_t)strtoumax(demand_of(wait), NULL, 10),
-                                     count, places);
+        placed = pool_place_demanded(&mpp->pool, demand_of(wait), count, places);
     } else if (places && sorted && mpp->state == MPP_READY) {
         const bool has_room = pool_has_room(&mpp->pool, count, places);
         const bool may_ask = !refusal && (!has_room || node->now_ns >= mpp->retry_at_ns);

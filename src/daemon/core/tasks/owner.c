@@ -5,20 +5,15 @@
 #include "base/checkpoint.h"
 #include "base/hash.h"
 #include "base/owner.h"
-#include "base/ranks.h"
 #include "base/report.h"
 #include "core/messages/rescue.h"
+#include "core/messages/unknown_host.h"
 #include "core/tasks/child.h"
 #include "core/tables/place.h"
 #include "core/tasks/start.h"
 #include "core/tasks/terminal.h"
 
 enum { SIGNAL_NUMBER_MAX = 64 };
-
-bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment)
-{
-    return flags & SPAWN_NO_PARENT && start_find_variable(environment, OWNER_FIRST "=");
-}
 
 static uint64_t hash_mark(const struct wire_texts *environment)
 {
@@ -36,29 +31,58 @@ uint32_t owner_of_marked_child(const struct node *node, const char *variable)
     return 0;
 }
 
+static void kill_dependents(struct node *node, uint32_t owner)
+{
+    MAP_EACH(struct child, child, &node->children) {
+        if (child->owned.owner == owner && child->owned.ends_with_owner)
+            child_send_signal(node, child, -SIGNAL_KILL);
+    }
+}
+
+static void send_about_owner(struct node *node, uint64_t peer, uint32_t owner, bool has_ended)
+{
+    node_send(node, peer, &(struct message){.type = DM_OWNER, .dm_owner = {owner, has_ended}});
+}
+
+/* Returns false if |tid| is no local task. */
+static bool mark_owner(struct node *node, uint32_t tid)
+{
+    struct task *task = task_find(&node->tasks, tid);
+    if (task) /* its spawn may have gone to a resource manager */
+        task->is_owner = true;
+    return task != NULL;
+}
+
+/* The owner of the new |child| may have ended while the spawn was under way. */
+static void check_dependent(struct node *node, struct child *child, bool is_first_of_part)
+{
+    const uint32_t owner = child->owned.owner;
+    const struct host *host = host_by_tid(&node->hosts, owner);
+    if (!host && unknown_host_may_join(node, owner))
+        return;
+    if (!host || node_is_own_tid(node, owner))
+        child_send_signal(node, child, -SIGNAL_KILL);
+    else if (is_first_of_part)
+        send_about_owner(node, host->info.epoch, owner, false);
+}
+
 void owner_adopt(struct node *node, struct child *child, const struct wire_dm_spawn *spawn,
                  uint32_t index)
 {
-    struct owner owner;
-    if (!owner_parse(&owner, start_find_variable(&spawn->environment, OWNER_VARIABLE "=")) ||
-        !tid_is_task(owner.tid))
+    const struct wire_caller *caller = caller_in(spawn->caller);
+    const struct wire_owner *owner = caller_owner(caller);
+    if (!tid_is_task(owner->tid))
         return;
-    const char *first = start_find_variable(&spawn->environment, OWNER_FIRST "=");
-    const bool is_first = owner_is_spawning(spawn->flags, &spawn->environment);
-    struct rank_place place;
-    if (ranks_locate(start_find_variable(&spawn->environment, RANKS_PLAN), index, &place))
-        index = place.rank;
-    child->owned = (struct owned){.owner = owner.tid,
-                                  .index = index,
+    child->owned = (struct owned){.owner = owner->tid,
+                                  .index = caller->first_index + index,
                                   .checkpoint = hash_mark(&spawn->environment),
-                                  .is_first = is_first,
-                                  .has_input = is_first && index == 0 && first && *first &&
-                                               !child->vacancy.team};
-    if (is_first && spawn->total == 1) /* a master, as if started by hand */
+                                  .is_first = caller->is_first,
+                                  .ends_with_owner = owner->ends_tasks};
+    child->owned.has_input = caller->has_input && child->owned.index == 0 && !child->vacancy.team;
+    if (caller->is_first && spawn->total == 1) /* a master, as if started by hand */
         child->parent = child->task->parent = 0;
-    struct task *local = task_find(&node->tasks, owner.tid);
-    if (local) /* its spawn may have gone to a resource manager */
-        local->is_owner = true;
+    if (!mark_owner(node, owner->tid) && owner->ends_tasks)
+        check_dependent(node, child, index == spawn->instance);
 }
 
 bool owner_hears(const struct child *child)
@@ -208,9 +232,7 @@ void owner_input(struct node *node, struct service_msg *service_msg)
         send_input(node, child, bytes, length);
         return;
     }
-    /* An older library may send the pieces on two routes, which can reorder them. */
-    node_log(node, LOG_LEVEL_WARN,
-             "task t%x: killed, because its input came out of order; run pvm with its own libpvm3",
+    node_log(node, LOG_LEVEL_WARN, "task t%x: killed, because its input came out of order",
              child->tid);
     child->owned.has_input = false;
     child_send_signal(node, child, -SIGNAL_KILL);
@@ -244,8 +266,26 @@ void owner_task_ended(struct node *node, const struct task *task)
     if (!task->is_owner)
         return;
     end_input(node, task->tid);
-    if (!task->has_left && map_put_flags(&node->ended.killed_owners, task->tid, 1) < 0)
+    if (task->has_left)
+        return;
+    if (map_put_flags(&node->ended.killed_owners, task->tid, 1) < 0)
         node_fatal(node, "no memory for the end of a task");
+    if (node->state == NODE_HALTING) /* which ends the tasks more gently */
+        return;
+    kill_dependents(node, task->tid);
+    HOSTS_EACH(host, &node->hosts) {
+        if (host->info.epoch != node->config.epoch)
+            send_about_owner(node, host->info.epoch, task->tid, true);
+    }
+}
+
+void owner_message(struct node *node, uint64_t peer, const struct message *message)
+{
+    const uint32_t owner = message->dm_owner.owner;
+    if (message->dm_owner.has_ended)
+        kill_dependents(node, owner);
+    else if (!mark_owner(node, owner))
+        send_about_owner(node, peer, owner, true);
 }
 
 bool owner_was_killed(const struct node *node, uint32_t tid)
@@ -267,6 +307,10 @@ void owner_report_tasks(const struct node *node, struct strbuf *report)
 bool owner_host_gone(struct node *node, uint32_t number)
 {
     uint32_t last = 0;
+    MAP_EACH(struct child, child, &node->children) {
+        if (child->owned.ends_with_owner && tid_host_number(child->owned.owner) == number)
+            child_send_signal(node, child, -SIGNAL_KILL);
+    }
     if (!rescue_host_gone(node, number))
         return false;
     MAP_EACH(const struct child, child, &node->children) {

@@ -2,22 +2,24 @@
 /* The children that belong to a `pvm PROGRAM`, their owner: its first tasks and all their
  * descendants. base/owner.h has the messages.
  *
- * The owner names its tid in a variable of its spawn, and descendants inherit that variable. The
+ * The owner names its tid in the record of its spawn, and descendants inherit that. The
  * daemon of each such child sends the owner the child's start, then its output, then its end. Start
  * and end are sent also if the output goes to another sink.
  *
  * The owner sends its standard input in numbered pieces to the daemon of the first task, which
  * answers each piece when the pipe has taken it. If a piece arrives out of order, the task is
  * killed, so that it never reads wrong input. A signal from the owner goes to the process groups of
- * all its children on the host. */
+ * all its children on the host.
+ *
+ * An owner may ask that its tasks end with it. Their daemons kill them when its host is removed, or
+ * when its daemon says that it was killed. That news may precede a task, whose daemon therefore
+ * also asks for it. */
 #ifndef CORE_TASKS_OWNER_H
 #define CORE_TASKS_OWNER_H
 
 #include "core/messages/service_msg.h"
 #include "core/state/state.h"
 
-/* True if a spawn with these |flags| and variables is an owner's own. */
-bool owner_is_spawning(uint32_t flags, const struct wire_texts *environment);
 /* Reads the request for the new |child|, which is number |index| of all hosts' parts. */
 void owner_adopt(struct node *node, struct child *child, const struct wire_dm_spawn *spawn,
                  uint32_t index);
@@ -52,6 +54,8 @@ service_handler owner_signal;
 void owner_joined(struct node *node, const char *name, uint32_t tid);
 /* OWNER_TAG_MEET. */
 service_handler owner_meet;
+/* DM_OWNER. */
+peer_handler owner_message;
 /* Call for each local task. Ends the input that an owner was giving, and notes if it was killed. */
 void owner_task_ended(struct node *node, const struct task *task);
 /* True if the last local task with |tid| was an owner, and has ended without pvm_exit(). */

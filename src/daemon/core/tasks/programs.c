@@ -4,8 +4,6 @@
 
 #include "base/command_words.h"
 #include "base/locales.h"
-#include "base/owner.h"
-#include "base/ranks.h"
 #include "core/state/lenders.h"
 #include "core/state/reason.h"
 #include "core/tables/place.h"
@@ -35,6 +33,7 @@ struct program_query *programs_query(struct node *node, struct wire_bytes descri
         node_fatal(node, "no memory for the description of a program");
         return NULL;
     }
+    query->caller = caller_in((struct wire_caller_list){0});
     if (description.length > 0)
         query->description = (struct wire_bytes){
             memcpy(query + 1, description.data, description.length), description.length};
@@ -47,6 +46,7 @@ struct command_line {
     const char *directory; /* of the tasks; "" = not given */
     const struct wire_texts *environment;
     struct wire_texts argv;
+    const struct wire_caller *caller;
 };
 
 static struct command_line command_of(const struct wait *wait)
@@ -57,11 +57,12 @@ static struct command_line command_of(const struct wait *wait)
 
     if (wait->kind == WAIT_SPAWN)
         return (struct command_line){spawn->file, place_directory(spawn->where),
-                                     &spawn->environment, spawn->argv};
+                                     &spawn->environment, spawn->argv, caller_in(spawn->caller)};
     if (wait->kind == WAIT_START)
         return (struct command_line){start->file, start->directory, &start->environment,
-                                     start->argv};
-    return (struct command_line){program->file, "", &program->environment, {0}};
+                                     start->argv, caller_in(start->caller)};
+    return (struct command_line){
+        program->file, "", &program->environment, {0}, caller_in(program->caller)};
 }
 
 /* Returns the argument that the spawn's program runs, or NULL. */
@@ -83,17 +84,15 @@ static bool is_script_described(const struct wait *start)
            str_equal(program_last_name(program.files[0].name), program_last_name(*script));
 }
 
-/* The spawner's variables, and two more for the shell: the directory of the tasks, from which the
- * loader reads a library's relative path, and the script among the arguments. The command's own
- * assignments for the loader come first, and so hide the spawner's. */
-static const char *const *environment_for(struct node *node, const struct wait *wait,
-                                          bool has_script)
+/* The spawner's variables. The command's own assignments for the loader come first, and so hide
+ * them. */
+static const char *const *environment_for(struct node *node, const struct wait *wait)
 {
     static const char *const of_loader[] = {LOADER_PATH, LOADER_PRELOAD};
     const struct command_line command = command_of(wait);
     const struct wire_texts *given = command.environment;
-    const char *directory = command.directory;
-    const char **items = arena_calloc(&node->scratch, given->count + 4, sizeof(*items));
+    const char **items = arena_calloc(&node->scratch, given->count + ARRAY_LEN(of_loader),
+                                      sizeof(*items));
     size_t count = 0;
 
     if (!items) {
@@ -108,18 +107,28 @@ static const char *const *environment_for(struct node *node, const struct wait *
     }
     for (size_t i = 0; i < given->count; i++)
         items[count++] = given->items[i];
-    if (*directory == '/' && *command.file == '/')
-        items[count++] = start_require_text(
-            node, arena_format(&node->scratch, PROGRAM_CALLER_FOLDER "%s", directory));
+    return start_list(node, &(struct wire_texts){count, items});
+}
+
+/* The spawner's record, with two more facts for the shell: the directory of the tasks, from which
+ * the loader reads a library's relative path, and the script among the arguments. */
+static const struct wire_caller *caller_for(struct node *node, const struct wait *wait,
+                                            bool has_script)
+{
+    const struct command_line command = command_of(wait);
+    const char *directory = command.directory;
+    struct wire_caller caller = *command.caller;
+    if (*directory == '/' && *command.file == '/' && !*caller.directory)
+        caller.directory = directory;
     if (has_script) {
         const char *script = *script_of(wait);
         const bool is_below = *script != '/' && *directory;
-
-        items[count++] = start_require_text(
-            node, arena_format(&node->scratch, PROGRAM_CALLER_SCRIPT "%s%s%s",
-                               is_below ? directory : "", is_below ? "/" : "", script));
+        caller.script = start_require_text(
+            node, is_below ? arena_format(&node->scratch, "%s/%s", directory, script) : script);
     }
-    return start_list(node, &(struct wire_texts){count, items});
+    return start_copy_caller(node, &caller,
+                             wait->kind == WAIT_START && wait->program.description.length == 0 &&
+                                 start_is_foreign(node, &wait->request.dm_spawn));
 }
 
 /* All members of a restarted team count. */
@@ -127,7 +136,7 @@ static bool is_replacement(const struct wait *wait)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
     return wait->kind == WAIT_START &&
-           (spawn->vacancy.count > 0 || start_find_variable(&spawn->environment, OWNER_BUILD "="));
+           (spawn->vacancy.count > 0 || caller_in(spawn->caller)->build.length > 0);
 }
 
 /* A spawn's description is of the file for compute nodes only if no other host could get it. */
@@ -156,10 +165,9 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
     query->is_origin = wait->program.origin == node->config.epoch;
     query->is_other_build = wait->program.is_other_build;
     query->file = node_text(node, command_of(wait).file);
-    if (wait->kind == WAIT_START && query->description.length == 0)
-        query->command = start_find_command(node, &wait->request.dm_spawn);
     query->is_compared = is_compared(wait, is_for_others);
-    query->environment = environment_for(
+    query->environment = environment_for(node, wait);
+    query->caller = caller_for(
         node, wait, (query->is_compared && script_of(wait)) || is_script_described(wait));
     query->is_for_others = is_for_others;
     query->is_for_task = wait->kind == WAIT_PROGRAM;
@@ -173,16 +181,17 @@ static void ask_shell(struct node *node, struct wait *wait, enum effect_kind kin
 bool programs_describe(struct node *node, struct wait *spawn, bool is_for_others)
 {
     const struct wire_tm_spawn *request = &spawn->request.tm_spawn;
-    const bool has_caller = start_find_variable(&request->environment, PROGRAM_CALLER) != NULL;
+    const struct wire_caller *caller = caller_in(request->caller);
+    const bool has_caller = *caller->directory || *caller->view || *caller->copy ||
+                            *caller->command || caller->slots.count > 0;
 
     if (spawn->program.state == PROGRAM_ASKED)
         return true;
     if (!node->config.has_files || spawn->program.description.length > 0 ||
         (spawn->program.state == PROGRAM_KNOWN && !is_for_others))
         return false;
-    const bool has_ranks = start_find_variable(&request->environment, RANKS_PLAN) != NULL;
     const bool needs_look = (is_compared(spawn, is_for_others) && script_of(spawn)) ||
-                            (is_for_others && has_ranks) ||
+                            (is_for_others && caller->has_ranks) ||
                             program_needs_look(request->file, has_caller, is_for_others,
                                                (uint32_t)spawn->tid_count);
 
@@ -498,14 +507,12 @@ static void take_build(struct node *node, struct wait *wait, struct slice descri
 static void leave_host_out(struct node *node, struct wait *wait, const char *cause)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    struct owner owner = {0};
-    if (wait->kind == WAIT_START)
-        owner_parse(&owner, start_find_variable(&spawn->environment, OWNER_VARIABLE "="));
-    if (!owner.tid || owner.tid != spawn->spawner || spawn->vacancy.count > 0) {
+    const uint32_t owner = caller_owner(command_of(wait).caller)->tid;
+    if (wait->kind != WAIT_START || !owner || owner != spawn->spawner || spawn->vacancy.count > 0) {
         fail_wait(node, wait, STATUS_NO_FILE, cause);
         return;
     }
-    terminal_tell(node, owner.tid, "it is left out: %s", cause);
+    terminal_tell(node, owner, "it is left out: %s", cause);
     wait->program.state = PROGRAM_KNOWN;
     wait->tid_count = 0;
     wait_start(node, wait);

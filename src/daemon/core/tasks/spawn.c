@@ -5,7 +5,6 @@
 #include "core/tasks/terminal.h"
 #include "base/folder_service.h"
 #include "base/each.h"
-#include "base/owner.h"
 #include "core/state/reason.h"
 #include "core/tasks/child.h"
 #include "core/tasks/owner.h"
@@ -15,7 +14,6 @@
 #include "wire/arch.h"
 #include "wire/host_marks.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 static void fill_results(struct wait *wait, uint32_t first, uint32_t count, int32_t result)
@@ -78,6 +76,7 @@ static void send_part(struct node *node, const struct wait *wait, struct wait_pa
                                            .total = (uint32_t)wait->tid_count,
                                            .spawner = (uint32_t)wait->parent,
                                            .program = wait->program.description,
+                                           .caller = request->caller,
                                            .vacancy = {wait->spawned != NULL, &wait->vacancy}}};
     if (part.host == node->config.epoch) {
         start_own_part(node, wait, &message.dm_spawn);
@@ -155,12 +154,11 @@ static bool is_cluster_of_others(const struct node *node, const struct wait *wai
     if (is_named || !arch_has_nodes(host->info.arch) || host->info.number == node->config.number ||
         !find_box(node, HOST_MARKS, host))
         return false;
-    struct owner owner = {0};
-    owner_parse(&owner, start_find_variable(&request->environment, OWNER_VARIABLE "="));
+    const uint32_t owner = caller_owner(caller_in(request->caller))->tid;
     const struct mbox_class *claims = find_box(node, HOST_CLAIMS, host);
     for (size_t i = 0; claims && i < claims->count; i++) {
         const uint32_t tid = claims->entries[i].owner;
-        if (tid == owner.tid || tid == (uint32_t)wait->parent)
+        if (tid == owner || tid == (uint32_t)wait->parent)
             return false;
     }
     return true;
@@ -205,18 +203,15 @@ static void tell_no_host(struct node *node, const struct wait *wait)
     }
 }
 
-/* Gives the first tasks to the hosts of OWNER_SLOTS. Returns how many it has placed. */
-static uint32_t fill_slots(struct node *node, struct wait *wait, uint32_t count)
+/* Gives the first tasks to the hosts of these |slots|. Returns how many it has placed. */
+static uint32_t fill_slots(struct node *node, struct wait *wait, struct wire_span_list slots,
+                           uint32_t count)
 {
-    char *at = (char *)start_find_variable(&wait->request.tm_spawn.environment, OWNER_SLOTS "=");
     uint32_t placed = 0;
-    while (at && placed < count) {
-        const struct host *host = host_by_tid(&node->hosts, (uint32_t)strtoumax(at, &at, 10));
-        const uint32_t slots = (uint32_t)strtoumax(at, &at, 10),
-                       part = MIN_OF(slots, count - placed);
-        if (!slots)
-            break;
-        if (host && !is_cluster_of_others(node, wait, host)) {
+    ARRAY_EACH(span, slots.items, slots.count) {
+        const struct host *host = host_by_tid(&node->hosts, span->key);
+        const uint32_t part = MIN_OF(span->count, count - placed);
+        if (part > 0 && host && !is_cluster_of_others(node, wait, host)) {
             add_part(node, wait, host, placed, part);
             placed += part;
         }
@@ -256,15 +251,6 @@ static void refuse_spawn(struct node *node, struct conn *conn, uint32_t wait, in
     node_answer(node, conn, &answer);
 }
 
-static void take_build(struct wait *wait)
-{
-    const char *hex = start_find_variable(&wait->request.tm_spawn.environment, OWNER_BUILD "=");
-    const size_t length = hex ? strlen(hex) / 2 : 0;
-    uint8_t *bytes = hex ? arena_calloc(&wait->arena, 1, length) : NULL;
-    if (bytes && str_from_hex(bytes, length, hex) == 0)
-        wait->program.description = (struct wire_bytes){bytes, length};
-}
-
 void spawn_request(struct node *node, struct conn *conn, const struct message *message)
 {
     const struct wire_tm_spawn *request = &message->tm_spawn;
@@ -286,12 +272,13 @@ void spawn_request(struct node *node, struct conn *conn, const struct message *m
     wait->parent = (int32_t)conn->task->tid;
     if (request->flags & SPAWN_NO_PARENT) /* each command of a console gets its own warnings */
         map_fini(&conn->task->told);
-    if (owner_is_spawning(request->flags, &request->environment)) {
+    const struct wire_caller *caller = caller_in(wait->request.tm_spawn.caller);
+    if (caller->is_first) {
         conn->task->is_owner = true;
         node->placement_next = node->config.number; /* its first task runs here */
     }
-    take_build(wait);
-    const uint32_t placed = fill_slots(node, wait, request->count);
+    wait->program.description = caller->build;
+    const uint32_t placed = fill_slots(node, wait, caller->slots, request->count);
     if (!place_tasks(node, wait, placed, request->count - placed)) {
         tell_no_host(node, wait);
         fill_results(wait, 0, request->count, STATUS_NO_HOST);
@@ -309,7 +296,7 @@ static bool follow_recipe(struct wait *wait, struct slice recipe, const struct h
     const struct wire_dm_spawn *spawn = &message.dm_spawn;
     if (!recipe.buf || message_decode(recipe.data, recipe.length, &wait->arena, &message) < 0)
         return false;
-    if (spawn->flags & SPAWN_COMPLEMENT && owner_is_spawning(spawn->flags, &spawn->environment) &&
+    if (spawn->flags & SPAWN_COMPLEMENT && caller_in(spawn->caller)->is_first &&
         tid_host_number(spawn->spawner) == host->info.number)
         return false;
     wait->parent = (int32_t)spawn->spawner;
@@ -323,7 +310,8 @@ static bool follow_recipe(struct wait *wait, struct slice recipe, const struct h
                      .argv = spawn->argv,
                      .environment = spawn->environment,
                      .context = spawn->context,
-                     .sinks = spawn->sinks}};
+                     .sinks = spawn->sinks,
+                     .caller = spawn->caller}};
     wait->tids = arena_calloc(&wait->arena, 1, sizeof(*wait->tids));
     wait->tid_count = 1;
     return wait->request.tm_spawn.where && wait->tids;

@@ -14,7 +14,6 @@
 #include "core/tables/place.h"
 #include "core/tasks/programs.h"
 #include "core/tasks/spawn.h"
-#include "wire/demand.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -35,7 +34,7 @@ static const char *const defaults[] = {("PVMTMASK=" TRACE_MASK_NONE), "PVMTRCBUF
 static const char *const node_defaults[] = {"FI_OFI_RXM_EAGER_LIMIT=131072",
                                             "FI_OFI_RXM_ENABLE_PASSTHRU=1", "FI_OFI_RXM_USE_SRX=1"};
 enum {
-    OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + RANKS_VARIABLES_MAX + 12
+    OWN_VARIABLES_MAX = ARRAY_LEN(defaults) + ARRAY_LEN(node_defaults) + RANKS_VARIABLES_MAX + 13
 };
 
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix)
@@ -74,30 +73,44 @@ static const char *program_for_entry(const struct wire_dm_spawn *spawn)
     return program.files[0].name;
 }
 
-const char *start_find_command(struct node *node, const struct wire_dm_spawn *spawn)
+bool start_is_foreign(const struct node *node, const struct wire_dm_spawn *spawn)
 {
-    const char *name = start_find_variable(&spawn->environment, PROGRAM_CALLER_NAME "=");
-    const bool is_own = tid_host_number(spawn->spawner) == node->config.number;
-    return name && !is_own ? node_text(node, name) : NULL;
+    return tid_host_number(spawn->spawner) != node->config.number;
 }
 
-/* Writes the variables that number the first tasks of an owner. Returns how many. */
-static size_t add_numbers(struct node *node, const struct wire_dm_spawn *spawn,
-                          const struct child *child, const char **items)
+const struct wire_caller *start_copy_caller(struct node *node, const struct wire_caller *caller,
+                                            bool may_search)
 {
-    const char *plan = start_find_variable(&spawn->environment, RANKS_PLAN);
+    struct wire_caller brief = *caller;
+    struct message copy, message = {.type = TM_PROGRAM, .tm_program.caller = {1, &brief}};
+    brief.slots.count = brief.computers.count = brief.nodes.count = brief.build.length = 0;
+    if (!may_search)
+        brief.command = "";
+    if (node_copy_message(&node->effects->arena, &copy, &message) == 0)
+        return copy.tm_program.caller.items;
+    node_fatal(node, "no memory for the record of a spawn");
+    return caller_in((struct wire_caller_list){0});
+}
+
+/* Writes the variable of the owner, and those that number its first tasks. Returns how many. */
+static size_t add_of_owner(struct node *node, const struct wire_dm_spawn *spawn,
+                           const struct child *child, const char **items)
+{
+    const struct wire_caller *caller = caller_in(spawn->caller);
+    struct rank_place place = caller_locate_rank(caller, child->owned.index);
     struct strbuf variables = {0};
-    struct rank_place place;
     size_t count = 0;
-    const bool is_rank = ranks_locate(plan, 0, &place) &&
-                         ranks_locate(plan, child->owned.index - place.rank, &place);
-    strbuf_addf(&variables, "PVM_INDEX=%u%cPVM_COUNT=%u%c", child->owned.index, 0,
-                is_rank ? place.size : spawn->total, 0);
-    if (is_rank && place.local_size == 0) {
+    strbuf_addf(&variables, OWNER_VARIABLE "=");
+    caller_format(&variables, &(struct wire_caller){.owner = caller->owner});
+    strbuf_add(&variables, "", 1);
+    if (child->owned.is_first)
+        strbuf_addf(&variables, "PVM_INDEX=%u%cPVM_COUNT=%u%c", child->owned.index, 0,
+                    caller->has_ranks ? place.size : spawn->total, 0);
+    if (place.local_size == 0) {
         place.local_rank = child->place.place;
         place.local_size = MAX_OF(child->place.together, place.local_rank + 1);
     }
-    if (is_rank)
+    if (caller->has_ranks)
         ranks_add_variables(&place, &variables);
     for (size_t at = 0; at < variables.length; at += strlen(variables.text + at) + 1)
         items[count++] = arena_strdup(&node->effects->arena, variables.text + at);
@@ -125,13 +138,11 @@ static const char *const *make_environment(struct node *node, const struct wire_
         const char *variable = spawn->environment.items[i];
         if (str_has_prefix(variable, "PVM_TID=")) /* pvm_export(3) */
             items[count++] = arena_format(arena, "PVM_TID=%u", child->task->tid);
-        else if (!str_has_prefix(variable, OWNER_FIRST "=") &&
-                 !str_has_prefix(variable, DEMAND_VARIABLE "=") &&
-                 !str_has_prefix(variable, PROGRAM_CALLER))
+        else
             items[count++] = node_text(node, variable);
     }
-    if (child->owned.is_first)
-        count += add_numbers(node, spawn, child, items + count);
+    if (child->owned.owner)
+        count += add_of_owner(node, spawn, child, items + count);
     for (size_t i = 0; i < ARRAY_LEN(defaults); i++) {
         if (!is_given(&spawn->environment, defaults[i]))
             items[count++] = defaults[i];
@@ -143,7 +154,7 @@ static const char *const *make_environment(struct node *node, const struct wire_
         const struct pool_node *held = &node->mpp.pool.nodes[child->place.node];
         if (held->cpus)
             items[count++] = arena_format(arena, "PVM_HOST_SLOTS=%u", held->cpus);
-        if (held->shares && start_find_variable(&spawn->environment, DEMAND_VARIABLE "="))
+        if (held->shares && caller_in(spawn->caller)->demand)
             items[count++] = arena_format(arena, "PVM_HOST_JOBS=%u", held->shares);
         items[count++] = arena_format(arena, "PVM_NODE=%u", child->place.node);
         items[count++] = arena_format(arena, "PVM_ARCH=%s", node->config.arch);
@@ -213,7 +224,8 @@ struct child_start start_parameters(struct node *node, const struct task *task,
         .is_heard = owner_hears(child),
         .found = found,
         .file = found ? found->path : node_text(node, spawn->file),
-        .command = found ? NULL : start_find_command(node, spawn),
+        .caller = start_copy_caller(node, caller_in(spawn->caller),
+                                    !found && start_is_foreign(node, spawn)),
         .directory = node_text(node, spawn->directory),
         .debug = spawn->flags & SPAWN_DEBUG,
         .argv = start_list(node, &spawn->argv),
@@ -406,26 +418,21 @@ static struct child *start_proxy(struct node *node, const struct wire_dm_spawn *
 
 /* ---- compute nodes ---- */
 
-/* The value of RANKS_NODES, or NULL unless it names this host's nodes. */
-static const char *named_nodes(const struct wait *wait)
+/* The node of each task of |wait|, or NULL unless the spawner has named this host's nodes. */
+static const char *const *named_nodes(const struct wait *wait)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    const char *names = start_find_variable(&spawn->environment, RANKS_NODES);
-    for (uint32_t i = 0; names && *names && i < spawn->instance; i++)
-        names += strcspn(names, " ") + strspn(names + strcspn(names, " "), " ");
-    return names && *names && *names != '-' ? names : NULL;
+    const struct wire_texts *nodes = &caller_in(spawn->caller)->nodes;
+    if ((size_t)spawn->instance + spawn->count > nodes->count || !*nodes->items[spawn->instance])
+        return NULL;
+    return nodes->items + spawn->instance;
 }
 
-/* Returns the number of the held node whose name is the next word, or POOL_ANY. */
-static uint32_t take_node(const struct mpp *mpp, const char **names)
+/* Returns the number of the held node with this |name|, or POOL_ANY. */
+static uint32_t find_node(const struct mpp *mpp, const char *name)
 {
-    const char *name = *names;
-    const size_t length = strcspn(name, " ");
-    *names += length + strspn(name + length, " ");
     for (uint32_t i = 0; i < mpp->pool.count; i++) {
-        const char *own = mpp->nodes[i].name;
-        if (mpp->pool.nodes[i].state == POOL_NODE_HELD && strncmp(own, name, length) == 0 &&
-            !own[length])
+        if (mpp->pool.nodes[i].state == POOL_NODE_HELD && str_equal(mpp->nodes[i].name, name))
             return i;
     }
     return POOL_ANY;
@@ -433,10 +440,10 @@ static uint32_t take_node(const struct mpp *mpp, const char **names)
 
 bool start_wants_nodes(const struct node *node, const struct wait *wait, struct pool_want *want)
 {
-    const char *names = named_nodes(wait);
+    const char *const *names = named_nodes(wait);
     bool lacks_one = false;
     for (size_t i = 0; names && i < wait->tid_count && !lacks_one; i++)
-        lacks_one = take_node(&node->mpp, &names) == POOL_ANY;
+        lacks_one = find_node(&node->mpp, names[i]) == POOL_ANY;
     *want = (struct pool_want){.first = POOL_ANY};
     POOL_NODES_EACH(each, &node->mpp.pool) {
         if (each->state == POOL_NODE_AWAY)
@@ -458,7 +465,7 @@ static int compare_places(const void *first, const void *second)
 static const struct pool_place *place_ranks(struct node *node, const struct wait *wait,
                                             const struct pool_place *given, uint32_t count)
 {
-    const char *names = named_nodes(wait);
+    const char *const *names = named_nodes(wait);
     struct pool_place *places = arena_calloc(&node->scratch, count, sizeof(*places));
     uint32_t *numbers = arena_calloc(&node->scratch, count, sizeof(*numbers));
     bool is_placed = places && numbers;
@@ -466,7 +473,7 @@ static const struct pool_place *place_ranks(struct node *node, const struct wait
         qsort(memcpy(places, given, count * sizeof(*places)), count, sizeof(*places),
               compare_places);
     for (uint32_t i = 0; names && is_placed && i < count; i++)
-        is_placed = (numbers[i] = take_node(&node->mpp, &names)) != POOL_ANY;
+        is_placed = (numbers[i] = find_node(&node->mpp, names[i])) != POOL_ANY;
     if (is_placed && (!names || pool_move(&node->mpp.pool, numbers, count, places)))
         return places;
     reason_tell_wait(node, wait->number,
@@ -482,7 +489,7 @@ void start_on_nodes(struct node *node, struct wait *wait, const struct pool_plac
                     uint32_t placed, int32_t shortage)
 {
     const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    if (placed > 0 && start_find_variable(&spawn->environment, RANKS_PLAN))
+    if (placed > 0 && caller_in(spawn->caller)->has_ranks)
         places = place_ranks(node, wait, places, placed);
     if (!places)
         placed = 0;

@@ -6,6 +6,7 @@
 #define CORE_TASKS_START_H
 
 #include "core/state/wait.h"
+#include "wire/caller.h"
 
 /* DM_SPAWN. */
 peer_handler start_request;
@@ -32,8 +33,12 @@ struct child_start start_parameters(struct node *node, const struct task *task,
                                     const struct wire_dm_spawn *spawn);
 /* The rest of the first variable that begins with |prefix|, or NULL. */
 const char *start_find_variable(const struct wire_texts *environment, const char *prefix);
-/* For the |command| of a struct child_start. */
-const char *start_find_command(struct node *node, const struct wire_dm_spawn *spawn);
+/* A copy of |caller| for an effect of this step, without the places of the tasks. Its |command| is
+ * kept only if |may_search|. */
+const struct wire_caller *start_copy_caller(struct node *node, const struct wire_caller *caller,
+                                            bool may_search);
+/* True if |spawn| has come from another host, whose PATH is not ours. */
+bool start_is_foreign(const struct node *node, const struct wire_dm_spawn *spawn);
 /* Returns the newly formatted variable |text|. If that is NULL for lack of memory, the daemon
  * stops. */
 const char *start_require_text(struct node *node, const char *text);

@@ -31,21 +31,20 @@ bool daemon_owes_flush(const struct daemon *daemon)
  *
  * A local host has the PATH of whoever started the virtual machine, which means nothing. */
 struct daemon_search daemon_search(const struct daemon *daemon, const char *file,
-                                   const char *command, bool is_for_node)
+                                   const struct wire_caller *caller, bool is_for_node)
 {
     static struct strbuf extended;
     const struct config_site *site = &daemon->config->site;
     const char *folders = is_for_node ? daemon->tasks.node_search : daemon->tasks.search;
     const char *self = daemon->own_path, *path = getenv("PATH");
     strbuf_fini(&extended);
-    if (command && str_has_prefix(command, PROGRAM_NAME_IF_SETUP))
-        command = site->setup ? command + strlen(PROGRAM_NAME_IF_SETUP) : NULL;
-    if (file && command && path && (site->has_own_login || site->setup)) {
+    if (file && *caller->command && path &&
+        (site->setup || (site->has_own_login && !caller->needs_setup))) {
         if (*file == '/')
             strbuf_addf(&extended, "%s:%.*s", path, (int)(strrchr(file, '/') - file), file);
         else
             strbuf_addf(&extended, "%s:%s", folders, path);
-        return (struct daemon_search){command, strbuf_text(&extended)};
+        return (struct daemon_search){caller->command, strbuf_text(&extended)};
     }
     if (!file || !str_equal(file, "pvm-run") || !strchr(self, '/'))
         return (struct daemon_search){file, folders};

@@ -163,6 +163,6 @@ struct daemon_search {
 
 /* The name and the folders to search for the |file| and |command| of a struct child_start. */
 struct daemon_search daemon_search(const struct daemon *daemon, const char *file,
-                                   const char *command, bool is_for_node);
+                                   const struct wire_caller *caller, bool is_for_node);
 
 #endif

@@ -2,7 +2,9 @@
 /* Chooses the paths, the variables and the process attributes of a child that has an owner. */
 #include "pvmd/tasks/owned.h"
 
+#include "base/each.h"
 #include "base/environment.h"
+#include "base/owner.h"
 #include "os/process_attributes.h"
 #include "pvmd/nodes/pool.h"
 #include "pvmd/tasks/folder_entry.h"
@@ -15,10 +17,9 @@
 extern char **environ;
 
 /* A list of variables is built in a strbuf, each string followed by its NUL. */
-static void add_variable(struct strbuf *variables, const char *variable, size_t length)
+static void add_variable(struct strbuf *variables, const char *variable)
 {
-    strbuf_add(variables, variable, length);
-    strbuf_add(variables, "", 1);
+    strbuf_add(variables, variable, strlen(variable) + 1);
 }
 
 static void add_variables_of_kind(struct strbuf *variables, const char *const *list,
@@ -26,7 +27,7 @@ static void add_variables_of_kind(struct strbuf *variables, const char *const *l
 {
     for (; *list; list++) {
         if (environment_is_of_host(*list) == is_of_host)
-            add_variable(variables, *list, strlen(*list));
+            add_variable(variables, *list);
     }
 }
 
@@ -77,15 +78,14 @@ static bool runs_under_slurm(const struct daemon *daemon, bool is_far)
 }
 
 static void add_for_same_computer(struct strbuf *variables, const char *const *given,
-                                  const char *login, bool is_far, bool is_own_job)
+                                  struct wire_texts login, bool is_far, bool is_own_job)
 {
-    size_t length;
-    for (const char *variable; login && (variable = owner_login_next(&login, &length));) {
-        if (!is_far || !environment_is_of_node(variable) || (is_own_job && describes_job(variable)))
-            add_variable(variables, variable, length);
+    ARRAY_EACH(each, login.items, login.count) {
+        if (!is_far || !environment_is_of_node(*each) || (is_own_job && describes_job(*each)))
+            add_variable(variables, *each);
     }
     for (; *given; given++)
-        add_variable(variables, *given, strlen(*given));
+        add_variable(variables, *given);
 }
 
 /* Variables of a host among |given| are the daemon's additions, or were exported by name. */
@@ -130,7 +130,7 @@ static const char *from_directory(struct arena *arena, const char *directory, co
     return arena_format(arena, "%s%s%s", directory, *rest ? "/" : "", rest);
 }
 
-bool owned_has_copies(const struct owner *owner)
+bool owned_has_copies(const struct wire_owner *owner)
 {
     return *owner->directory == *FOLDER_SEPARATOR;
 }
@@ -138,7 +138,7 @@ bool owned_has_copies(const struct owner *owner)
 /* The folder of a host that has no copy. No task can enter it. */
 #define NO_COPY "/dev/null/no-copy"
 
-/* A row of the table in PVMOWNER. */
+/* A row of the table of an owner. */
 struct host_folder {
     char host[PATH_MAX], folder[PATH_MAX];
 };
@@ -158,7 +158,7 @@ static bool take_row(const char **at, struct host_folder *row)
     return take_field(at, row->host) && take_field(at, row->folder);
 }
 
-const char *owned_directory(const struct daemon *daemon, const struct owner *owner,
+const char *owned_directory(const struct daemon *daemon, const struct wire_owner *owner,
                             char copy[PATH_MAX])
 {
     if (!owned_has_copies(owner))
@@ -174,7 +174,7 @@ const char *owned_directory(const struct daemon *daemon, const struct owner *own
 }
 
 /* True if |directory| is that of the tasks on some host. A spawner may pass on its own. */
-static bool is_in_table(const struct owner *owner, const char *directory)
+static bool is_in_table(const struct wire_owner *owner, const char *directory)
 {
     struct host_folder row;
     for (const char *at = owner->directory; take_row(&at, &row);)
@@ -183,7 +183,8 @@ static bool is_in_table(const struct owner *owner, const char *directory)
     return false;
 }
 
-static int choose_paths(struct daemon *daemon, struct child_start *child, const struct owner *owner)
+static int choose_paths(struct daemon *daemon, struct child_start *child,
+                        const struct wire_owner *owner)
 {
     struct arena *arena = &daemon->effects.arena;
     char copy[PATH_MAX];
@@ -200,7 +201,7 @@ static int choose_paths(struct daemon *daemon, struct child_start *child, const 
 
 /* ---- process attributes ---- */
 
-static bool is_own_computer(const struct owner *owner)
+static bool is_own_computer(const struct wire_owner *owner)
 {
     static char own[OWNER_WORD_BYTES];
     if (!*own)
@@ -209,7 +210,7 @@ static bool is_own_computer(const struct owner *owner)
 }
 
 static void choose_traits(const struct daemon *daemon, const struct child_start *child,
-                          const struct owner *owner, struct traits *traits)
+                          const struct wire_owner *owner, struct traits *traits)
 {
     const bool is_far = child->compute_node && pool_is_far(daemon);
     traits_parse(traits, owner->traits);
@@ -223,10 +224,10 @@ static void choose_traits(const struct daemon *daemon, const struct child_start 
 
 /* The owner itself asks each other host for its folder, and names them all in one line. */
 static unsigned choose_flags(const struct daemon *daemon, const struct child_start *child,
-                             const struct owner *owner, bool is_far)
+                             const struct wire_owner *owner, bool is_far)
 {
     const bool is_here = is_own_computer(owner);
-    const bool is_whole = is_here && environment_value(child->environment, OWNER_LOGIN "=");
+    const bool is_whole = is_here && owner->brings_all;
     const bool is_away = tid_host_number(node_daemon_tid(daemon->node)) !=
                          tid_host_number(owner->tid);
     const bool is_asked = is_away && !is_far && str_equal(child->directory, owner->directory);
@@ -242,22 +243,22 @@ static unsigned choose_flags(const struct daemon *daemon, const struct child_sta
 
 int owned_prepare(struct daemon *daemon, struct child_start *child)
 {
-    struct owner owner;
+    const struct wire_owner *owner = caller_owner(child->caller);
     struct strbuf variables = {0};
     const char *const *given = child->environment;
-    if (!child->owned.owner || !owner_parse(&owner, environment_value(given, OWNER_VARIABLE "=")))
+    if (!child->owned.owner)
         return 0;
-    if (choose_paths(daemon, child, &owner) < 0)
+    if (choose_paths(daemon, child, owner) < 0)
         return -1;
     const bool is_far = child->compute_node && pool_is_far(daemon);
-    const char *login = environment_value(given, OWNER_LOGIN "=");
-    struct process_attributes attributes = {.flags = choose_flags(daemon, child, &owner, is_far)};
-    choose_traits(daemon, child, &owner, &attributes.traits);
-    if (login && !is_own_computer(&owner))
+    struct process_attributes attributes = {.flags = choose_flags(daemon, child, owner, is_far)};
+    choose_traits(daemon, child, owner, &attributes.traits);
+    if (owner->brings_all && !is_own_computer(owner))
         add_for_other_computer(&daemon->effects.arena, &variables, given);
     else
-        add_for_same_computer(&variables, given, login, is_far, daemon->config->pool.is_given);
-    if (login && is_own_computer(&owner) && daemon->config->site.setup)
+        add_for_same_computer(&variables, given, owner->login, is_far,
+                              daemon->config->pool.is_given);
+    if (owner->brings_all && is_own_computer(owner) && daemon->config->site.setup)
         add_of_profile(&daemon->effects.arena, &variables);
     if (child->owned.is_first && runs_under_slurm(daemon, is_far))
         add_slurm_numbers(&variables, child);

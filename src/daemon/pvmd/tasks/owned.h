@@ -12,14 +12,14 @@
 #ifndef PVMD_OWNED_H
 #define PVMD_OWNED_H
 
-#include "base/owner.h"
 #include "pvmd/state/daemon.h"
+#include "wire/caller.h"
 
 #include <limits.h>
 
-bool owned_has_copies(const struct owner *owner);
+bool owned_has_copies(const struct wire_owner *owner);
 /* The directory of the tasks of |owner| on this host, perhaps in |copy|; NULL for the daemon's. */
-const char *owned_directory(const struct daemon *daemon, const struct owner *owner,
+const char *owned_directory(const struct daemon *daemon, const struct wire_owner *owner,
                             char copy[PATH_MAX]);
 /* Rewrites file, directory and environment if |child| has an owner. The results last as long as the
  * effect. Returns -1 without memory. */

@@ -19,16 +19,16 @@ struct program_question {
     const char *own_libc;      /* the folder of the C library that was sent for this daemon */
     const char *owner_folder;  /* from which tasks of `pvm PROGRAM` read relative paths */
     const char *caller_folder, *caller_copy, *root; /* the variables of base/program.h */
-    const char *script;                             /* PROGRAM_CALLER_SCRIPT */
-    struct program_view view;                       /* PROGRAM_CALLER_VIEW */
+    const char *script;
+    struct program_view view;
     const char *kind;
-    enum program_copy copy;      /* as the spawner wants it */
-    bool has_directory;          /* wd= or PVM_WD */
-    bool is_direct;              /* the program starts on this host, with just these variables */
-    enum loader_verdict of_node; /* PROGRAM_CALLER_LACKS */
-    bool only_asks;              /* PROGRAM_CALLER_ASKS */
-    bool is_for_rank;            /* of `pvm mpirun` */
-    uint64_t writer;             /* for a copy that the origin keeps */
+    enum program_copy copy; /* as the spawner wants it */
+    bool has_directory;     /* wd= or PVM_WD */
+    bool is_direct;         /* the program starts on this host, with just these variables */
+    enum loader_verdict of_node;
+    bool only_asks;
+    bool is_for_rank; /* of `pvm mpirun` */
+    uint64_t writer;  /* for a copy that the origin keeps */
 };
 
 /* Begins as zeros, and becomes an EVENT_PROGRAM_FOUND. */

@@ -9,7 +9,6 @@
 #include "base/locales.h"
 #include "base/mem.h"
 #include "base/mounted.h"
-#include "base/owner.h"
 #include "base/ranks.h"
 #include "deploy/bundle.h"
 #include "pvmd/hosts/bundle_cache.h"
@@ -258,8 +257,8 @@ static const char *library_path_of(struct job *job, const struct program_query *
 static bool is_direct(const struct program_query *query)
 {
     if (query->is_for_task)
-        return environment_value(query->environment, PROGRAM_CALLER_STARTS) != NULL;
-    return !query->is_for_nodes && !environment_value(query->environment, PROGRAM_CALLER_SCRIPT);
+        return query->caller->is_direct;
+    return !query->is_for_nodes && !*query->caller->script;
 }
 
 /* A rank itself asks about the programs that its script starts, with its own LD_LIBRARY_PATH. */
@@ -268,17 +267,14 @@ static bool is_for_rank(const struct program_query *query)
     const char *path = environment_value(query->environment, LOADER_PATH);
     if (!rank_libraries_exist())
         return false;
-    return environment_value(query->environment, RANKS_PLAN) ||
+    return query->caller->has_ranks ||
            (query->is_for_task && path && strstr(path, "/" RANKS_LIBRARIES));
 }
 
-static enum loader_verdict verdict_of_node(const char *const *environment)
+/* NULL for "". */
+static const char *keep_if_given(struct job *job, const char *text)
 {
-    const char *text = environment_value(environment, PROGRAM_CALLER_LACKS);
-    int64_t verdict;
-    return text && str_to_i64(text, &verdict) == 0 && verdict >= 0 && verdict <= LOADER_LACKS_LIBC
-               ? (enum loader_verdict)verdict
-               : LOADER_ACCEPTS;
+    return *text ? keep_text(job, text) : NULL;
 }
 
 /* A task in a copy of the user's folder never runs a build from the host's own folder. */
@@ -298,10 +294,10 @@ static void fill_question(struct job *job, const struct program_query *query)
 {
     const struct daemon *daemon = job->daemon;
     const char *const *given = query->environment;
-    struct owner owner = {.directory = ""};
+    const struct wire_caller *caller = query->caller;
+    const struct wire_owner *owner = caller_owner(caller);
     char copy[PATH_MAX];
-    owner_parse(&owner, environment_value(given, OWNER_VARIABLE "="));
-    const struct daemon_search search = daemon_search(daemon, query->file, query->command,
+    const struct daemon_search search = daemon_search(daemon, query->file, caller,
                                                       query->is_for_nodes);
     job->question = (struct program_question){
         .query = *query,
@@ -312,23 +308,23 @@ static void fill_question(struct job *job, const struct program_query *query)
         .own_path = daemon->own_path,
         .own_libraries = own_libraries(daemon->own_path),
         .own_libc = bundle_cache_libc(),
-        .owner_folder = keep_text(job, owned_directory(daemon, &owner, copy)),
-        .caller_folder = keep_text(job, environment_value(given, PROGRAM_CALLER_FOLDER)),
-        .caller_copy = keep_text(job, environment_value(given, PROGRAM_CALLER_COPY)),
-        .root = keep_text(job, environment_value(given, PROGRAM_CALLER_ROOT)),
-        .script = keep_text(job, environment_value(given, PROGRAM_CALLER_SCRIPT)),
+        .owner_folder = keep_text(job, owned_directory(daemon, owner, copy)),
+        .caller_folder = keep_if_given(job, caller->directory),
+        .caller_copy = keep_if_given(job, caller->copy),
+        .root = keep_if_given(job, caller->root),
+        .script = keep_if_given(job, caller->script),
         .kind = own_kind(),
         .copy = choose_copy(query),
         .is_direct = is_direct(query),
-        .only_asks = environment_value(given, PROGRAM_CALLER_ASKS) != NULL,
+        .only_asks = caller->only_asks,
         .is_for_rank = is_for_rank(query),
-        .of_node = verdict_of_node(given),
-        .has_directory = daemon->tasks.has_directory || owned_has_copies(&owner)};
+        .of_node = (enum loader_verdict)MIN_OF(caller->lacks, LOADER_LACKS_LIBC),
+        .has_directory = daemon->tasks.has_directory || owned_has_copies(owner)};
     struct program_query *kept = &job->question.query;
     kept->environment = NULL;
     kept->offer.data = (const uint8_t *)keep_bytes(job, query->offer.data, query->offer.length);
     kept->file = keep_text(job, search.file);
-    kept->command = NULL;
+    kept->caller = NULL;
     kept->description.data = (const uint8_t *)keep_bytes(job, query->description.data,
                                                          query->description.length);
 }
@@ -337,12 +333,12 @@ static void fill_question(struct job *job, const struct program_query *query)
 static void take_callers_view(struct job *job, const struct program_query *query)
 {
     struct program_question *question = &job->question;
-    const char *view = environment_value(query->environment, PROGRAM_CALLER_VIEW);
+    const char *view = query->caller->view;
     const char *self = job->daemon->own_path;
     const char **paths[] = {&question->query.file, &question->script, &question->caller_folder,
                             &question->owner_folder};
     char path[PATH_MAX];
-    if (!view || job->kind != EFFECT_PROGRAM_DESCRIBE)
+    if (!*view || job->kind != EFFECT_PROGRAM_DESCRIBE)
         return;
     for (size_t i = 0; i < ARRAY_LEN(paths); i++)
         *paths[i] = keep_text(job, mounted_outside(view, *paths[i], path, sizeof(path)));
@@ -403,7 +399,9 @@ static void submit_job(struct daemon *daemon, const struct effect *effect,
 
 void perform_child_find(struct daemon *daemon, struct effect *effect)
 {
-    submit_job(daemon, effect, &(struct program_query){.file = effect->child.file});
+    const struct program_query query = {.file = effect->child.file,
+                                        .caller = caller_in((struct wire_caller_list){0})};
+    submit_job(daemon, effect, &query);
 }
 
 void perform_program(struct daemon *daemon, struct effect *effect)

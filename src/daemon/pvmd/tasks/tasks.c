@@ -493,7 +493,7 @@ void perform_child_start(struct daemon *daemon, struct effect *effect)
         got_started(daemon, effect->ticket, CHILD_NO_RESOURCES, 0, "no memory for a task");
         return;
     }
-    const struct daemon_search search = daemon_search(daemon, child->file, child->command,
+    const struct daemon_search search = daemon_search(daemon, child->file, child->caller,
                                                       child->compute_node);
     struct child_request request = {
         .file = search.file,

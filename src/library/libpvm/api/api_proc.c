@@ -18,6 +18,7 @@
 #include "libpvm/common/data.h"
 #include "settings/settings.h"
 #include "system/self.h"
+#include "wire/caller.h"
 
 #include <limits.h>
 #include <signal.h>
@@ -222,13 +223,17 @@ int pvm_unexport(char *name)
     return api_leave("pvm_unexport", export_remove(name));
 }
 
-/* NAME=value of one variable; nothing when it is not set. */
+/* Adds NAME=value, unless that variable is not set or is in the list. The daemon sets the owner's
+ * from the record. */
 static int environment_add(struct arena *arena, char **list, size_t *count, const char *name,
                            size_t length)
 {
-    char *key = arena_strndup(arena, name, length);
+    char *key = arena_format(arena, "%.*s=", (int)length, name);
     if (!key)
         return -1;
+    if (str_equal(key, OWNER_VARIABLE "=") || environment_value((const char *const *)list, key))
+        return 0;
+    key[length] = '\0';
     const char *value = getenv(key);
     if (!value)
         return 0;
@@ -247,27 +252,32 @@ static const char *own_copy(void)
     return path;
 }
 
-/* Adds the variables by which daemons find and send |file|. Returns 0, or -1. */
-static int caller_add(struct arena *arena, char **list, size_t *count, const char *file)
+/* Adds what the daemons must know of this process to |caller|. Returns false if that is nothing.
+ * A program that has replaced the list |exported| does not bring all variables of its owner. */
+static bool complete_caller(struct arena *arena, struct wire_caller *caller, const char *file,
+                            const char *exported)
 {
-    char folder[PATH_MAX];
-    if (file && program_is_relative_path(file) && getcwd(folder, sizeof(folder)) &&
-        !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_FOLDER "%s", folder)))
-        return -1;
-    const char *view = getenv(MOUNTED_VARIABLE);
-    if (view && !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_VIEW "%s", view)))
-        return -1;
-    if (*own_copy() &&
-        !(list[(*count)++] = arena_format(arena, PROGRAM_CALLER_COPY "%s", own_copy())))
-        return -1;
-    return environment_add(arena, list, count, "PVM_COPY", strlen("PVM_COPY"));
+    if (caller->owner.count == 0)
+        caller->owner = caller_in(caller_parse(arena, getenv(OWNER_VARIABLE)))->owner;
+    if (caller_owner(caller)->brings_all && !list_find(exported, OWNER_VARIABLE)) {
+        struct wire_owner *owner = (struct wire_owner *)caller->owner.items;
+        owner->brings_all = false;
+        owner->login.count = 0;
+    }
+    char *directory = file && program_is_relative_path(file) ? arena_alloc(arena, PATH_MAX) : NULL;
+    caller->directory = directory ? getcwd(directory, PATH_MAX) : NULL;
+    caller->view = getenv(MOUNTED_VARIABLE);
+    caller->copy = getenv(PROGRAM_COPY_VARIABLE) ? getenv(PROGRAM_COPY_VARIABLE) : own_copy();
+    return caller->owner.count > 0 || caller->directory || caller->view || *caller->copy;
 }
 
-/* The variables that a child gets on top of its daemon's environment. NULL without memory. */
-static char **environment_make(struct arena *arena, const char *file, char **more)
+/* The variables that a child gets on top of its daemon's environment: |more|, and those with the
+ * |names|. NULL without memory. */
+static char **environment_make(struct arena *arena, const char *names, char **more)
 {
-    const char *names = export_list();
-    size_t count = 0, room = 13 + str_list_length((const char *const *)more);
+    static const char *const always[] = {"PVM_EXPORT", FOLDER_VARIABLE, "PVM_HOST_ORDER",
+                                         "PVM_REDUCE", "PVM_COPY"};
+    size_t count = 0, room = ARRAY_LEN(always) + 5 + str_list_length((const char *const *)more);
     for (const char *at = names; *at; at++)
         if (*at == ':')
             room++;
@@ -284,18 +294,9 @@ static char **environment_make(struct arena *arena, const char *file, char **mor
         if (*at == ':')
             at++;
     }
-    if (environment_add(arena, list, &count, "PVM_EXPORT", strlen("PVM_EXPORT")) < 0)
-        return NULL;
-    if (!list_find(names, OWNER_VARIABLE) && /* programs replace PVM_EXPORT */
-        environment_add(arena, list, &count, OWNER_VARIABLE, strlen(OWNER_VARIABLE)) < 0)
-        return NULL;
-    if (!environment_value((const char *const *)list, FOLDER_VARIABLE "=") &&
-        environment_add(arena, list, &count, FOLDER_VARIABLE, strlen(FOLDER_VARIABLE)) < 0)
-        return NULL;
-    if (environment_add(arena, list, &count, "PVM_HOST_ORDER", strlen("PVM_HOST_ORDER")) < 0 ||
-        environment_add(arena, list, &count, "PVM_REDUCE", strlen("PVM_REDUCE")) < 0 ||
-        caller_add(arena, list, &count, file) < 0)
-        return NULL;
+    for (size_t i = 0; i < ARRAY_LEN(always); i++)
+        if (environment_add(arena, list, &count, always[i], strlen(always[i])) < 0)
+            return NULL;
     list[count++] = arena_format(arena, "PVMTMASK=%s", pvmctrc.tmask);
     list[count++] = arena_format(arena, "PVMTRCBUF=%d", pvmctrc.trcbuf);
     list[count++] = arena_format(arena, "PVMTRCOPT=%d", pvmctrc.trcopt);
@@ -328,13 +329,19 @@ static int sort_results(const struct wire_i32s *results, int count, int *tids)
 }
 
 static int spawn_request(const char *file, char **argv, int flags, const char *where, int count,
-                         char **variables)
+                         char **variables, const struct wire_caller *given)
 {
     struct arena arena = {0};
-    char **environment = environment_make(&arena, file, variables);
-    const int wait = environment ? client_spawn(task_client(), file, argv, spawn_flags(flags),
-                                                where, count, environment)
-                                 : PvmNoMem;
+    struct wire_caller caller = given ? *given : (struct wire_caller){0};
+    const char *names = environment_value((const char *const *)variables, "PVM_EXPORT=");
+    if (!names)
+        names = export_list();
+    const bool has_caller = complete_caller(&arena, &caller, file, names) || given;
+    char **environment = environment_make(&arena, names, variables);
+    const int wait = environment
+                         ? client_spawn(task_client(), file, argv, spawn_flags(flags), where, count,
+                                        environment, has_caller ? &caller : NULL)
+                         : PvmNoMem;
     arena_fini(&arena);
     return wait;
 }
@@ -365,7 +372,7 @@ static int end_new_tasks(const struct wire_i32s *results)
 }
 
 static int spawn_tasks(const char *file, char **argv, int flags, const char *where, int count,
-                       int *tids, char **variables)
+                       int *tids, char **variables, const struct wire_caller *caller)
 {
     int status = task_enrol();
     if (status == 0)
@@ -373,7 +380,7 @@ static int spawn_tasks(const char *file, char **argv, int flags, const char *whe
     if (status < 0)
         return status;
     struct message answer;
-    const int wait = spawn_request(file, argv, flags, where, count, variables);
+    const int wait = spawn_request(file, argv, flags, where, count, variables, caller);
     status = api_success(wait, TM_SPAWNED, &answer);
     if (status < 0)
         return status;
@@ -387,27 +394,28 @@ static int spawn_tasks(const char *file, char **argv, int flags, const char *whe
 
 int pvm_spawn(char *file, char **argv, int flags, char *where, int count, int *tids)
 {
-    return pvmi_spawn_with(file, argv, flags, where, count, tids, NULL);
+    return pvmi_spawn_with(file, argv, flags, where, count, tids, NULL, NULL);
 }
 
 int pvmi_spawn_with(char *file, char **argv, int flags, char *where, int count, int *tids,
-                    char **variables)
+                    char **variables, const struct wire_caller *caller)
 {
     lock_enter();
     return api_leave_parts("pvm_spawn",
-                           spawn_tasks(file, argv, flags, where, count, tids, variables));
+                           spawn_tasks(file, argv, flags, where, count, tids, variables, caller));
 }
 
 static int ask_for_program(struct pvmi_program *program, const char *file, int origin,
-                           char **variables)
+                           char **variables, const struct wire_caller *caller)
 {
     struct message answer, request = {.type = TM_PROGRAM};
     const size_t count = str_list_length((const char *const *)variables);
-    request.tm_program =
-        (struct wire_tm_program){.program = {program->description, program->length},
-                                 .origin = (uint32_t)origin,
-                                 .file = file,
-                                 .environment = {count, (const char *const *)variables}};
+    request.tm_program = (struct wire_tm_program){
+        .program = {program->description, program->length},
+        .origin = (uint32_t)origin,
+        .file = file,
+        .environment = {count, (const char *const *)variables},
+        .caller = {caller ? 1 : 0, caller}};
     *program = (struct pvmi_program){.text = "the daemon does not answer; see `pvm log`"};
     int status = task_enrol();
     if (status == 0)
@@ -421,10 +429,11 @@ static int ask_for_program(struct pvmi_program *program, const char *file, int o
     return found->status;
 }
 
-int pvmi_program(struct pvmi_program *program, const char *file, int origin, char **variables)
+int pvmi_program(struct pvmi_program *program, const char *file, int origin, char **variables,
+                 const struct wire_caller *caller)
 {
     lock_enter();
-    return api_unlock(ask_for_program(program, file, origin, variables));
+    return api_unlock(ask_for_program(program, file, origin, variables, caller));
 }
 
 /* ---- signals, notices ---- */

@@ -19,6 +19,7 @@
 #include "run/worker/probe.h"
 #include "run/protocol/protocol.h"
 #include "system/clock.h"
+#include "wire/records.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -101,8 +102,8 @@ static void pack_programs(void)
     WORDS_EACH(path, &found.paths) {
         struct pvmi_program answer = {0};
         if (count++ >= PROGRAMS_MAX ||
-            pvmi_program(&answer, path, 0, (char *[]){variable.text, PROGRAM_CALLER_ASKS, NULL}) <
-                0 ||
+            pvmi_program(&answer, path, 0, (char *[]){variable.text, NULL},
+                         &(struct wire_caller){.only_asks = true}) < 0 ||
             !program_read(&program, answer.description, answer.length) ||
             total_bytes + program_bytes(&program) > PROGRAMS_BYTES_MAX)
             continue;

@@ -8,13 +8,13 @@
 #include "base/environment.h"
 #include "base/hash.h"
 #include "base/mem.h"
-#include "base/owner.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
 #include "run/util/quantity.h"
 #include "system/file.h"
+#include "wire/records.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -65,9 +65,9 @@ static char *find_variable(struct arena *arena, const struct checkpoint_request 
 
 /* Returns the program_id() of the command's program or script, or 0 if there is no description. The
  * system's programs have none, or the job could not go on from another host. */
-static uint64_t identify_program(const struct checkpoint_request *request)
+static uint64_t identify_program(const struct checkpoint_request *request, struct strbuf *build)
 {
-    char folder[PATH_BYTES] = "", *variables[5] = {0};
+    char folder[PATH_BYTES] = "";
     struct arena arena = {0};
     struct pvmi_program answer = {0};
     struct program program;
@@ -76,24 +76,18 @@ static uint64_t identify_program(const struct checkpoint_request *request)
     const char *file = request->program;
     const char *script = arguments[command_find_code(file, arguments, count)];
     (void)!getcwd(folder, sizeof(folder));
-    variables[0] = arena_format(&arena, PROGRAM_CALLER_FOLDER "%s", folder);
-    variables[1] = find_variable(&arena, request, count, LOADER_PATH);
-    variables[2] = find_variable(&arena, request, count, LOADER_PRELOAD);
-    if (script)
-        variables[3] = arena_format(&arena, PROGRAM_CALLER_SCRIPT "%s",
-                                    make_absolute(&arena, folder, script));
+    char *variables[] = {find_variable(&arena, request, count, LOADER_PATH),
+                         find_variable(&arena, request, count, LOADER_PRELOAD), NULL};
+    const struct wire_caller caller = {
+        .directory = folder, .script = script ? make_absolute(&arena, folder, script) : NULL};
     if (strchr(file, '/'))
         file = make_absolute(&arena, folder, file);
     const bool is_described = (script || !program_is_in_system(file)) &&
-                              pvmi_program(&answer, file, 0, variables) == 0 &&
+                              pvmi_program(&answer, file, 0, variables, &caller) == 0 &&
                               program_read(&program, answer.description, answer.length);
     arena_fini(&arena);
-    if (is_described) {
-        char *hex = allocate(answer.length + 1, 2);
-        str_to_hex(hex, answer.description, answer.length);
-        need_memory(setenv(OWNER_BUILD, hex, 1) == 0);
-        mem_free(hex);
-    }
+    if (is_described)
+        text_add(build, answer.description, answer.length);
     return is_described ? program_id(&program) : 0;
 }
 
@@ -167,9 +161,11 @@ bool request_find_earlier_team(const struct checkpoint_store *store)
 }
 
 bool request_describe(const struct checkpoint_request *request, int size,
-                      const struct checkpoint_store *store, struct checkpoint_job *job)
+                      const struct checkpoint_store *store, struct checkpoint_job *job,
+                      struct strbuf *build)
 {
-    *job = (struct checkpoint_job){.size = (uint32_t)size, .digest = identify_program(request)};
+    *job = (struct checkpoint_job){.size = (uint32_t)size,
+                                   .digest = identify_program(request, build)};
     words_add(&job->words, program_last_name(request->program));
     for (char **word = request->arguments; *word; word++)
         words_add(&job->words, *word);

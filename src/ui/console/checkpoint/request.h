@@ -18,8 +18,8 @@ struct checkpoint_request {
     bool (*ask_copies)(const char *request, struct strbuf *error);
     const struct strbuf *returned; /* word list: the names that have come back from the copies */
     /* For --check-restart, which has copies, so that the members wait in each stored commit. */
-    int only_commit;    /* no other is stored; 0 = any */
-    int first_pause_ms; /* for which the members wait longer in commit 1 */
+    int only_commit;         /* no other is stored; 0 = any */
+    int first_pause_ms;      /* for which the members wait longer in commit 1 */
     struct strbuf *failures; /* a word list that gets these messages, instead of standard error */
 };
 
@@ -30,9 +30,10 @@ bool request_check(struct checkpoint_request *request, bool may_rerun);
 /* Returns true after printing where the last job of |store| still runs. */
 bool request_find_earlier_team(const struct checkpoint_store *store);
 /* Fills |job| for |size| tasks of the request's command. The daemon describes its program, as it
- * does for a spawn (base/program.h); OWNER_BUILD is set to that description, but not exported.
+ * does for a spawn (base/program.h), and |build| gets that description.
  * Returns false after printing why the job must not go on from the checkpoint in |store|. */
 bool request_describe(const struct checkpoint_request *request, int size,
-                      const struct checkpoint_store *store, struct checkpoint_job *job);
+                      const struct checkpoint_store *store, struct checkpoint_job *job,
+                      struct strbuf *build);
 
 #endif

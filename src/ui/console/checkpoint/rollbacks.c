@@ -5,16 +5,19 @@
 
 #include "base/folder_service.h"
 #include "base/mem.h"
-#include "base/owner.h"
 #include "console/common/out.h"
+#include "libpvm/private.h"
 #include "publish/host_table.h"
 #include "run/files/rollback.h"
 #include "run/protocol/protocol.h"
 #include "run/protocol/rollback_message.h"
 #include "system/clock.h"
 #include "system/folder_mark.h"
+#include "wire/records.h"
 
 #include <stdlib.h>
+
+#pragma weak pvmi_spawn_with /* the original's library lacks it */
 
 enum { NAMED_CUTS_MAX = 4 };
 
@@ -39,22 +42,13 @@ static void list_hosts(struct strbuf *hosts)
  * Returns its tid, or an error. */
 static int spawn_helper(const char *host)
 {
-    static const char *const names[] = {"PVM_EXPORT", OWNER_VARIABLE, FOLDER_VARIABLE};
-    struct strbuf values[ARRAY_LEN(names)] = {0};
+    const struct wire_caller caller = {.owner = {1, &(struct wire_owner){0}}};
     int tid = PvmSysErr;
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        const char *value = getenv(names[i]);
-        text_addf(&values[i], "%s", value ? value : "");
-        unsetenv(names[i]);
-    }
     const int sink = pvm_setopt(PvmOutputTid, 0);
-    pvm_spawn(WORKER_PROGRAM, (char *[]){ROLLBACK_OPTION, NULL}, PvmTaskHost | PvmMppFront,
-              (char *)host, 1, &tid);
+    pvmi_spawn_with(WORKER_PROGRAM, (char *[]){ROLLBACK_OPTION, NULL}, PvmTaskHost | PvmMppFront,
+                    (char *)host, 1, &tid, (char *[]){"PVM_EXPORT=", FOLDER_VARIABLE "=", NULL},
+                    &caller);
     pvm_setopt(PvmOutputTid, sink);
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        need_memory(values[i].length == 0 || setenv(names[i], values[i].text, 1) == 0);
-        strbuf_fini(&values[i]);
-    }
     return tid;
 }
 

@@ -52,6 +52,7 @@ enum {
 struct saver {
     const struct checkpoint_request *request;
     struct checkpoint_job job;
+    struct strbuf build; /* the description of its program */
     struct checkpoint_store store;
     struct job_files files;
     struct holds holds;
@@ -128,6 +129,7 @@ static void saver_free(struct saver *saver)
     map_fini(&saver->holds.waiting);
     sync_batch_fini(&saver->syncs);
     checkpoint_job_fini(&saver->job);
+    strbuf_fini(&saver->build);
     mem_free(saver);
 }
 
@@ -138,7 +140,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
     saver->request = request;
     if (store_open(&saver->store, request->folder) < 0 ||
         request_find_earlier_team(&saver->store) || !export_variable(saver) ||
-        !request_describe(request, size, &saver->store, &saver->job)) {
+        !request_describe(request, size, &saver->store, &saver->job, &saver->build)) {
         saver_free(saver);
         return NULL;
     }
@@ -270,8 +272,12 @@ bool saver_restart(struct saver *saver, bool is_routine)
         out_explain("the job restarts from commit %d, made about %s ago", saver->stored, lost);
     else
         out_explain("the job restarts from the beginning; its last start was %s ago", lost);
-    need_memory(pvm_export(OWNER_BUILD) == 0);
     return true;
+}
+
+const struct strbuf *saver_build(const struct saver *saver)
+{
+    return &saver->build;
 }
 
 void saver_roll_back(struct saver *saver)

@@ -27,6 +27,8 @@ void saver_list_outputs(const struct saver *saver, struct strbuf *names);
  * prepares the next spawn. Returns false after printing why the tasks must not start again. A loss
  * that |is_routine| does not count against PVM_RECOVERIES. */
 bool saver_restart(struct saver *saver, bool is_routine);
+/* The description of the program with which the job has started (base/program.h); may be empty. */
+const struct strbuf *saver_build(const struct saver *saver);
 /* True if a new state was stored since the last start. */
 bool saver_has_advanced(const struct saver *saver);
 /* Then takes the job's files back to the checkpoint, on the hosts that are there by now. */

@@ -151,7 +151,8 @@ bool folder_copies_open(struct launch *launch)
     } else {
         folder_client_close(&client);
     }
-    const bool needs_option = launch->is_copy_implied && *folder_answer_find(&answer, FOLDER_REFUSED);
+    const bool needs_option = launch->is_copy_implied &&
+                              *folder_answer_find(&answer, FOLDER_REFUSED);
     explain_failures(&answer);
     if (needs_option)
         out_explain("no rank is started; work in a smaller directory, or pass --copy-folder");

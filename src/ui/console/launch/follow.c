@@ -461,7 +461,8 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     streams_open(&follower);
     catch_begin();
     const bool is_lost = run_loop(&follower) < 0;
-    const bool had_team = owned->teams.count > 0 && !launch->checkpoint.restarts;
+    const bool had_team = owned->teams.count > 0 && !launch->checkpoint.restarts &&
+                          !launch->policy.ends_with_console;
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
     ranks_destroy(follower.ranks);

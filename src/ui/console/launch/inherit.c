@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Exports the console's variables, directory and traits. */
+/* Reads the console's variables, directory and traits. */
 #include "console/launch/inherit.h"
 
 #include "base/checkpoint.h"
 #include "base/environment.h"
-#include "base/folder_service.h"
+#include "base/mem.h"
+#include "base/names.h"
 #include "base/owner.h"
-#include "base/program.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
 #include "system/traits.h"
@@ -18,7 +18,7 @@
 
 extern char **environ;
 
-static char taken_traits[OWNER_WORD_BYTES]; /* by inherit_take_traits() */
+static struct strbuf taken_traits; /* by inherit_take_traits() */
 
 /* False if standard output and error are one file. Tasks then have one pipe for both, which keeps
  * their order. */
@@ -37,60 +37,59 @@ bool inherit_has_input(void)
             input.st_rdev != null.st_rdev);
 }
 
-/* Frees |value|. */
-static void set_variable(const char *name, struct strbuf *value)
+static const char *own_computer(void)
 {
-    need_memory(!value->failed && setenv(name, strbuf_text(value), 1) == 0);
-    strbuf_fini(value);
+    static char computer[OWNER_WORD_BYTES];
+    traits_computer(computer, sizeof(computer));
+    return computer;
 }
 
-static void describe_traits(const struct traits *traits, char word[OWNER_WORD_BYTES])
-{
-    struct strbuf text = {0};
-    traits_format(&text, traits);
-    need_memory(!text.failed);
-    str_copy(word, OWNER_WORD_BYTES, text.text);
-    strbuf_fini(&text);
-}
-
-static void describe_process(struct owner *owner)
+static void add_own_traits(struct strbuf *text)
 {
     struct traits traits;
     traits_read(&traits);
-    describe_traits(&traits, owner->traits);
-    traits_computer(owner->computer, sizeof(owner->computer));
+    traits_format(text, &traits);
+    need_memory(!text->failed);
 }
 
 void inherit_describe(struct strbuf *traits, struct strbuf *computer)
 {
-    struct owner own;
-    describe_process(&own);
-    text_addf(traits, "%s", own.traits);
-    text_addf(computer, "%s", own.computer);
+    add_own_traits(traits);
+    text_addf(computer, "%s", own_computer());
 }
 
 /* Daemons take the traits for those of our computer, so we adapt them as a daemon would. */
 void inherit_take_traits(const char *traits, const char *computer)
 {
-    struct owner own;
     struct traits taken;
-    describe_process(&own);
     traits_parse(&taken, traits);
-    if (!str_equal(computer, own.computer))
+    if (!str_equal(computer, own_computer()))
         traits_make_portable(&taken);
-    describe_traits(&taken, taken_traits);
+    text_cut(&taken_traits, 0);
+    traits_format(&taken_traits, &taken);
+    need_memory(!taken_traits.failed);
 }
 
-void inherit_set_owner(int tid, const char *directory)
+/* This console may be a task of another, whose numbers are not those of our tasks. */
+void inherit_describe_owner(struct wire_owner *owner)
 {
-    struct owner owner = {
-        .tid = (uint32_t)tid, .parts_streams = parts_streams(), .directory = directory};
-    struct strbuf text = {0};
-    describe_process(&owner);
-    if (*taken_traits)
-        str_copy(owner.traits, sizeof(owner.traits), taken_traits);
-    owner_format(&text, &owner);
-    set_variable(OWNER_VARIABLE, &text);
+    static struct strbuf traits;
+    static const char **login;
+    size_t count = 0;
+    mem_free((void *)login);
+    login = allocate(str_list_length((const char *const *)environ) + 1, sizeof(*login));
+    for (char **variable = environ; *variable; variable++) {
+        if (environment_is_of_host(*variable) && !environment_is_of_task(*variable) &&
+            !str_has_any_prefix(*variable, NAMES("PVM_INDEX=", "PVM_COUNT=")))
+            login[count++] = *variable;
+    }
+    text_cut(&traits, 0);
+    add_own_traits(&traits);
+    owner->parts_streams = parts_streams();
+    owner->computer = own_computer();
+    owner->traits = taken_traits.length > 0 ? taken_traits.text : traits.text;
+    owner->brings_all = true;
+    owner->login = (struct wire_texts){count, login};
 }
 
 void inherit_set_resumed(bool is_resumed)
@@ -99,36 +98,31 @@ void inherit_set_resumed(bool is_resumed)
     need_memory((is_resumed ? setenv(name, "1", 1) : unsetenv(name)) == 0);
 }
 
-/* The variables of this host stay out of PVM_EXPORT, so that a program can still export one of
- * them to all hosts. */
-static void set_lists(void)
+/* True if a later word of |list| gives a value to the variable that |assignment| sets. */
+static bool is_overridden(const struct strbuf *list, const char *assignment)
 {
-    struct strbuf names = {0}, login = {0};
-    const char *given = settings_text(SETTING_PVM_EXPORT);
-    strbuf_addf(&names,
-                "%s%sPVM_BIND:PVM_RESUMED:" OWNER_VARIABLE ":" OWNER_LOGIN ":" OWNER_FIRST
-                ":" OWNER_SLOTS "%s",
-                given ? given : "", given ? ":" : "",
-                getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
-    if (getenv(FOLDER_VARIABLE)) /* the library of an earlier release does not pass it on */
-        strbuf_addf(&names, ":" FOLDER_VARIABLE);
-    if (getenv(PROGRAM_CALLER_NAME))
-        strbuf_addf(&names, ":" PROGRAM_CALLER_NAME);
-    unsetenv("PVM_EXPORT");
-    for (char **variable = environ; *variable; variable++) {
-        if (!environment_is_of_host(*variable))
-            strbuf_addf(&names, ":%.*s", (int)strcspn(*variable, "="), *variable);
-        else if (!environment_is_of_task(*variable))
-            owner_login_add(&login, *variable);
-    }
-    set_variable(OWNER_LOGIN, &login);
-    set_variable("PVM_EXPORT", &names);
+    for (const char *later = assignment; (later = words_next(list, later));)
+        if (strncmp(later, assignment, strcspn(assignment, "=") + 1) == 0)
+            return true;
+    return false;
 }
 
-int inherit_export(void)
+/* The variables of this host stay out of PVM_EXPORT, so that a program or -x can still export one
+ * of them to all hosts. */
+void inherit_list_variables(const struct strbuf *further, struct strbuf *variables)
 {
-    unsetenv("PVM_INDEX"); /* this console may be a task of another */
-    unsetenv("PVM_COUNT");
-    set_lists();
-    return setenv(OWNER_FIRST, inherit_has_input() ? "input" : "", 1);
+    const char *given = settings_text(SETTING_PVM_EXPORT);
+    text_addf(variables, "PVM_EXPORT=%s%sPVM_BIND:PVM_RESUMED:" OWNER_VARIABLE "%s",
+              given ? given : "", given ? ":" : "",
+              getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
+    for (char **variable = environ; *variable; variable++)
+        if (!environment_is_of_host(*variable))
+            text_addf(variables, ":%.*s", (int)strcspn(*variable, "="), *variable);
+    WORDS_EACH(variable, further)
+        text_addf(variables, ":%.*s", (int)strcspn(variable, "="), variable);
+    text_add(variables, "", 1);
+    WORDS_EACH(variable, further)
+        if (strchr(variable, '=') && !is_overridden(further, variable) &&
+            !str_has_prefix(variable, "PVM_EXPORT="))
+            words_add(variables, variable);
 }

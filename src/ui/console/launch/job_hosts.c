@@ -4,7 +4,6 @@
 
 #include "base/each.h"
 #include "base/mem.h"
-#include "base/owner.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "libpvm/private.h"
@@ -186,31 +185,32 @@ static uint32_t find_slots(const struct host_list *list, struct facts *facts, bo
 }
 
 /* This host comes first, with at least the first task, which so finds the user's files. */
-void job_hosts_export_slots(const struct job_hosts *hosts)
+void job_hosts_list_slots(const struct job_hosts *hosts, struct spans *slots)
 {
-    struct strbuf all = {0}, others = {0};
+    struct spans others = {0};
     int count = 0;
     bool is_given = false;
     const int own = pvm_tidtohost(pvm_mytid());
+    slots->count = 0;
     pvm_config(&count, NULL, NULL);
     const char *report = count > 1 ? inquire_quietly("versions", 0) : "";
     FACTS_EACH(facts, report) {
         const int host = facts_tid(&facts, "tid") & (int)TID_HOST;
-        const uint32_t slots = find_slots(&hosts->list, &facts, host == own);
+        const uint32_t given = find_slots(&hosts->list, &facts, host == own);
         if (hosts->users_host && str_equal(facts_text(&facts, "host", ""), hosts->users_host))
             continue;
-        is_given |= slots > 0;
+        is_given |= given > 0;
         if (host != own || hosts->users_host)
-            text_addf(&others, "%d %u ", host,
-                      slots ? slots : (uint32_t)facts_number(&facts, "slots", 1));
+            spans_add(&others, (uint32_t)host,
+                      given ? given : (uint32_t)facts_number(&facts, "slots", 1));
         else if (!hosts->no_local)
-            text_addf(&all, "%d %u ", host, MAX_OF(slots, 1));
+            spans_add(slots, (uint32_t)host, MAX_OF(given, 1));
     }
-    text_append(&all, &others);
-    need_memory((is_given ? setenv(OWNER_SLOTS, strbuf_text(&all), 1) : unsetenv(OWNER_SLOTS)) ==
-                0);
-    strbuf_fini(&all);
-    strbuf_fini(&others);
+    ARRAY_EACH(span, others.items, others.count)
+        spans_add(slots, span->key, span->count);
+    if (!is_given)
+        slots->count = 0;
+    mem_free(others.items);
 }
 
 void job_hosts_release(const struct job_hosts *hosts)

@@ -5,6 +5,7 @@
 #ifndef CONSOLE_LAUNCH_JOB_HOSTS_H
 #define CONSOLE_LAUNCH_JOB_HOSTS_H
 
+#include "console/launch/spans.h"
 #include "run/options/hostfiles.h"
 #include "run/protocol/named_hosts.h"
 
@@ -39,8 +40,8 @@ void job_hosts_note_lost(struct job_hosts *hosts);
 void job_hosts_readd(const struct job_hosts *hosts);
 /* The host that must get no task, as a place of pvm_spawn(); or NULL. */
 const char *job_hosts_left_out(const struct job_hosts *hosts);
-/* Exports OWNER_SLOTS (base/owner.h) for the next spawn. It is unset unless a host has slots=. */
-void job_hosts_export_slots(const struct job_hosts *hosts);
+/* Sets |slots| to the share of each host, by its tid. They are empty unless a host has slots=. */
+void job_hosts_list_slots(const struct job_hosts *hosts, struct spans *slots);
 /* Deletes the added hosts again, unless another task uses them. */
 void job_hosts_release(const struct job_hosts *hosts);
 void job_hosts_fini(struct job_hosts *hosts);

@@ -38,6 +38,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#pragma weak pvmi_keep_arrived /* the original's library lacks these */
+#pragma weak pvmi_spawn_with
+
 /* ---- the command line ---- */
 
 bool launch_parse(struct launch *launch, char **words)
@@ -189,7 +192,9 @@ bool launch_prepare(struct launch *launch)
     if (!request_check(&launch->checkpoint, launch->policy.may_rerun) ||
         (launch_explain_inputs(launch->parts->argv) && !has_count) || !check_programs(launch))
         return false;
-    if (!open_input(launch))
+    if (!pvmi_spawn_with)
+        out_explain("this command needs the library of this PVM; see `ldd` and LD_LIBRARY_PATH");
+    else if (!open_input(launch))
         out_explain("--input \"%s\": %s; check the path", launch->input_path, strerror(errno));
     else if (launch->name && !launch->detaches)
         out_explain("only a detached program has a name; add --detach, or leave out --name");
@@ -205,15 +210,6 @@ bool launch_prepare(struct launch *launch)
 }
 
 /* ---- the start ---- */
-
-#pragma weak pvmi_keep_arrived /* the original's library lacks these */
-#pragma weak pvmi_spawn_with
-
-static void keep_arrived(bool is_on)
-{
-    if (pvmi_keep_arrived)
-        pvmi_keep_arrived(is_on);
-}
 
 /* Returns 0 after printing why there is no count. */
 static int count_tasks(const struct console *console, struct launch *launch)
@@ -291,8 +287,8 @@ static void explain_unstarted(const struct launch *launch, const struct launch_p
 }
 
 /* As pvm_spawn(). |folder| is the console's, or "" if each daemon knows the folder. */
-static int request_spawn(struct launch *launch, struct launch_part *part, const char *folder,
-                         int *tids)
+static int request_spawn(const struct launch *launch, struct launch_part *part, const char *folder,
+                         struct wire_caller caller, int *tids)
 {
     char where[2 * SPAWN_WHERE_BYTES_MAX], path[2 * SPAWN_WHERE_BYTES_MAX];
     const char *left_out = launch->has_ranks ? NULL : job_hosts_left_out(&launch->hosts);
@@ -304,28 +300,30 @@ static int request_spawn(struct launch *launch, struct launch_part *part, const 
     const bool is_relative = program_is_relative_path(part->program) && !launch->copies_folder;
     str_format(path, sizeof(path), "%s/%s", folder, part->program);
     char *file = is_relative ? path : part->program;
-    if (!launch->mpirun)
-        return pvm_spawn(file, part->argv, flags, where, (int)part->count, tids);
     struct strbuf words = {0};
-    mpirun_begin_part(launch, (size_t)(part - launch->parts), &words);
-    char **variables = words_array(&words);
+    inherit_list_variables(&part->variables, &words);
+    char **variables = words_array(&words), **nodes = words_array(&part->nodes);
+    caller.slots = (struct wire_span_list){part->slots.count, part->slots.items};
+    caller.nodes = (struct wire_texts){words_count(&part->nodes), (const char *const *)nodes};
+    caller.command = paths_is_command(part->argv[-1], part->program) ? part->argv[-1] : NULL;
     const int started = pvmi_spawn_with(file, part->argv, flags, where, (int)part->count, tids,
-                                        variables);
+                                        variables, &caller);
     mem_free((void *)variables);
-    mpirun_end_part(launch->mpirun, &words);
+    mem_free((void *)nodes);
+    strbuf_fini(&words);
     return started;
 }
 
 /* Returns how many tasks have started. If some have not, their first error follows in |tids|. */
-static int spawn_part(struct launch *launch, struct launch_part *part, const char *folder,
-                      int *tids)
+static int spawn_part(const struct launch *launch, struct launch_part *part, const char *folder,
+                      const struct wire_caller *caller, int *tids)
 {
     if (launch->copies_folder)
         lead_into_copy(part->program, folder);
     /* A program may have the name of a command, and only the daemons can find that out. */
     const bool is_command = !launch->has_ranks && command_find(part->program);
     pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
-    int started = request_spawn(launch, part, launch->copies_folder ? "" : folder, tids);
+    int started = request_spawn(launch, part, launch->copies_folder ? "" : folder, *caller, tids);
     if (started < 0) {
         *tids = started;
         started = 0;
@@ -343,23 +341,36 @@ static int spawn_part(struct launch *launch, struct launch_part *part, const cha
 static int spawn_tasks(const struct console *console, struct launch *launch, int *tids)
 {
     char folder[SPAWN_WHERE_BYTES_MAX];
-    int started = 0, wanted = 0;
+    int started = 0;
     if (!getcwd(folder, sizeof(folder)))
         *folder = '\0';
     if (launch->saver)
         inherit_set_resumed(saver_has_checkpoint(launch->saver));
-    if (!launch->has_loss) /* a restart finds the variables set */
-        need_memory((!launch->always_copies || paths_copy_always() == 0) && inherit_export() == 0);
+    need_memory(!launch->always_copies || paths_copy_always() == 0);
+    struct wire_owner owner = {.tid = (uint32_t)console->tid,
+                               .ends_tasks = launch->policy.ends_with_console,
+                               .directory = launch->copies_folder ? strbuf_text(&launch->folders)
+                                                                  : folder};
+    struct wire_caller caller = {.owner = {1, &owner},
+                                 .is_first = true,
+                                 .has_input = inherit_has_input(),
+                                 .has_ranks = launch->has_ranks,
+                                 .computers = {launch->computers.count, launch->computers.items}};
+    inherit_describe_owner(&owner);
+    if (launch->has_loss && launch->saver) {
+        const struct strbuf *build = saver_build(launch->saver);
+        caller.build = (struct wire_bytes){(const uint8_t *)build->text, build->length};
+    }
     launch->has_loss = false;
-    inherit_set_owner(console->tid, launch->copies_folder ? strbuf_text(&launch->folders) : folder);
     pvm_setopt(PvmOutputTid, console->tid);
     pvm_setopt(PvmOutputContext, 0);
     pvm_setopt(PvmOutputCode, OWNER_TAG);
     if (!launch->has_ranks)
-        job_hosts_export_slots(&launch->hosts);
-    for (size_t i = 0; i < launch->part_count && started == wanted; i++) {
-        wanted += (int)launch->parts[i].count;
-        started += spawn_part(launch, &launch->parts[i], folder, tids + started);
+        job_hosts_list_slots(&launch->hosts, &launch->parts->slots);
+    for (; caller.part < launch->part_count && started == (int)caller.first_index; caller.part++) {
+        struct launch_part *part = &launch->parts[caller.part];
+        started += spawn_part(launch, part, folder, &caller, tids + started);
+        caller.first_index += part->count;
     }
     return started;
 }
@@ -480,14 +491,13 @@ int launch_run(struct console *console, struct launch *launch)
     if (!launch->has_ranks) {
         warn_of_colon(launch->parts);
         paths_warn_of_hidden(launch->parts->argv[-1]);
-        need_memory(paths_export_name(launch->parts->argv[-1], launch->parts->program) == 0);
     }
     int *tids = allocate((size_t)count, sizeof(*tids));
-    keep_arrived(true);
+    pvmi_keep_arrived(true);
     const int status = run_until_done(console, launch, count, tids);
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
-    keep_arrived(false);
+    pvmi_keep_arrived(false);
     mem_free(tids);
     return status;
 }
@@ -499,6 +509,12 @@ void launch_fini(struct launch *launch)
     map_fini(&launch->used_hosts);
     strbuf_fini(&launch->job_options);
     strbuf_fini(&launch->rank_hosts);
+    ARRAY_EACH(part, launch->parts, launch->part_count) {
+        strbuf_fini(&part->variables);
+        strbuf_fini(&part->nodes);
+        mem_free(part->slots.items);
+    }
     mem_free(launch->parts);
+    mem_free(launch->computers.items);
     mpirun_destroy(launch->mpirun);
 }

@@ -28,14 +28,19 @@ struct launch_policy {
     bool replaces_nobody;    /* the loss of a member ends its team */
     bool may_rerun;          /* --restart needs no checkpoint: launch_reruns() */
     bool needs_single_files; /* it is a failure if tasks share a file between copies */
+    bool ends_with_console;  /* the tasks are killed if it is, or if its host is lost */
 };
 
 /* One program of a launch, and one spawn. */
 struct launch_part {
     char program[SPAWN_WHERE_BYTES_MAX];
-    char **argv;           /* after the user's word for the program */
-    const char *directory; /* NULL = that of the console */
-    uint32_t count;        /* 0 = the hosts have yet to decide */
+    char **argv;             /* after the user's word for the program */
+    const char *directory;   /* NULL = that of the console */
+    uint32_t count;          /* 0 = the hosts have yet to decide */
+    struct strbuf variables; /* word list: NAME or NAME=VALUE, as for -x */
+    /* Where its tasks run, as in the record of a spawn (wire/caller.h): */
+    struct spans slots;
+    struct strbuf nodes; /* word list */
 };
 
 /* For a run of --check-restart, whose members send the digests of base/commit_digest.h. */
@@ -55,6 +60,7 @@ struct launch {
     struct mpirun *mpirun; /* places them; NULL = the slots of |hosts| do */
     /* After it has placed them: */
     struct strbuf rank_hosts; /* the names of their hosts and of this one, each after a blank */
+    struct spans computers;   /* of all ranks */
     size_t computer_count;    /* at most */
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
@@ -77,7 +83,7 @@ struct launch {
     bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */
-    struct strbuf folders;   /* then the table of base/owner.h */
+    struct strbuf folders;   /* then the table in the record of the owner */
     bool has_labels;
     bool has_tags; /* the labels are those of Open MPI */
     int rerun_count;

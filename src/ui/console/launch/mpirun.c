@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Translates the options for the launcher, and the mapping for the daemons (base/ranks.h). */
+/* Translates the options for the launcher, and the mapping for the daemons (wire/caller.h). */
 #include "console/launch/mpirun.h"
 
 #include "base/each.h"
-#include "base/environment.h"
 #include "base/mem.h"
-#include "base/owner.h"
-#include "base/ranks.h"
 #include "base/version.h"
 #include "console/commands/cmds.h"
 #include "console/commands/syntax.h"
@@ -15,7 +12,6 @@
 #include "console/launch/parameter_files.h"
 #include "console/launch/rank_hosts.h"
 #include "console/mpirun/parameters.h"
-#include "libpvm/private.h"
 #include "publish/host_table.h"
 #include "settings/settings.h"
 #include "system/file.h"
@@ -25,16 +21,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#pragma weak pvmi_spawn_with /* the original's library lacks it */
-
 extern char **environ;
 
 struct mpirun {
     struct mpirun_command command;
     struct strbuf parameters; /* from all sources */
     struct rank_hosts hosts;
-    struct strbuf replaced; /* word list: the variables that -x has hidden, or their bare names */
-    char count[16];         /* for |launch->count| */
+    char count[16]; /* for |launch->count| */
 };
 
 /* ---- the command line ---- */
@@ -77,13 +70,12 @@ static void apply_options(struct launch *launch)
                                             .blames_first = true,
                                             .replaces_nobody = true,
                                             .may_rerun = true,
-                                            .needs_single_files = true};
+                                            .needs_single_files = true,
+                                            .ends_with_console = !launch->hosts.users_host};
 }
 
 static const char *find_conflict(const struct launch *launch)
 {
-    if (!pvmi_spawn_with)
-        return "`pvm mpirun` needs the library of this PVM; see `ldd` and LD_LIBRARY_PATH";
     if (launch->policy.ending == LAUNCH_END_NEVER)
         return "-K0 is not supported, because the ranks cannot go on without one of them; leave "
                "it out";
@@ -122,6 +114,8 @@ static void make_parts(struct launch *launch, struct mpirun *mpirun)
         part->argv = program->argv.words + 1;
         part->directory = program->directory;
         part->count = program->count;
+        text_append(&part->variables, &mpirun->command.variables);
+        text_append(&part->variables, &program->variables);
         count += program->count;
     }
     str_format(mpirun->count, sizeof(mpirun->count), "%u", (unsigned)MIN_OF(count, INT32_MAX));
@@ -244,14 +238,6 @@ bool mpirun_take_hosts(struct launch *launch)
 
 /* ---- places ---- */
 
-static uint32_t first_rank_of(const struct mpirun *mpirun, size_t index)
-{
-    uint32_t first = 0;
-    for (size_t i = 0; i < index; i++)
-        first += mpirun->hosts.requests[i].count;
-    return first;
-}
-
 static bool has_remote_ranks(const struct rank_hosts *hosts)
 {
     for (uint32_t rank = 0; rank < hosts->mapping.size; rank++) {
@@ -282,15 +268,33 @@ static void show_map(const struct rank_hosts *hosts)
     fflush(stdout);
 }
 
-/* Each rank whose node Slurm has yet to choose may get a computer of its own. */
-static void note_hosts(struct launch *launch, const struct rank_hosts *hosts)
+static void note_rank(struct launch *launch, struct launch_part *part,
+                      const struct rank_hosts *hosts, uint32_t rank)
+{
+    const struct computer *computer = rank_computer(hosts, rank);
+    const uint32_t number = (uint32_t)hosts->mapping.computers[rank] + 1;
+    spans_add(&part->slots, (uint32_t)computer->host_tid, 1);
+    spans_add(&launch->computers, computer->is_cluster ? 0 : number, 1);
+    if (hosts->job.count > 0)
+        words_add(&part->nodes, computer->is_node ? computer->name : "");
+    if (computer->is_cluster) /* Slurm may give it a node of its own */
+        launch->computer_count++;
+}
+
+static void note_places(struct launch *launch, const struct rank_hosts *hosts)
 {
     struct map used = {0};
+    uint32_t rank = 0;
     launch->computer_count = hosts->count;
-    for (uint32_t rank = 0; rank < hosts->mapping.size; rank++) {
-        set_add(&used, (uint32_t)rank_computer(hosts, rank)->host_tid);
-        if (rank_computer(hosts, rank)->is_cluster)
-            launch->computer_count++;
+    launch->computers.count = 0;
+    for (size_t i = 0; i < launch->part_count; i++) {
+        struct launch_part *part = &launch->parts[i];
+        part->count = hosts->requests[i].count;
+        part->slots.count = part->nodes.length = 0;
+        for (const uint32_t end = rank + part->count; rank < end; rank++) {
+            note_rank(launch, part, hosts, rank);
+            set_add(&used, (uint32_t)rank_computer(hosts, rank)->host_tid);
+        }
     }
     text_cut(&launch->rank_hosts, 0);
     HOST_TABLE_EACH(host) {
@@ -312,9 +316,7 @@ int mpirun_place(struct launch *launch)
         requests[i].count = launch->parts[i].count;
     if (!rank_hosts_place(&mpirun->hosts, &mpirun->command.policy, &launch->hosts.list))
         return 0;
-    for (size_t i = 0; i < launch->part_count; i++)
-        launch->parts[i].count = requests[i].count;
-    note_hosts(launch, &mpirun->hosts);
+    note_places(launch, &mpirun->hosts);
     detach_register(launch);
     if (!launch->copies_folder && has_remote_ranks(&mpirun->hosts))
         launch->copies_folder = launch->is_copy_implied = true;
@@ -330,7 +332,7 @@ bool mpirun_place_again(struct launch *launch)
     struct mpirun *mpirun = launch->mpirun;
     if (!rank_hosts_place_again(&mpirun->hosts, &mpirun->command.policy))
         return false;
-    note_hosts(launch, &mpirun->hosts);
+    note_places(launch, &mpirun->hosts);
     return true;
 }
 
@@ -348,113 +350,6 @@ bool mpirun_check_places(const struct launch *launch, const int *tids)
         }
     }
     return true;
-}
-
-/* ---- one spawn ---- */
-
-typedef uint32_t rank_key_f(const struct rank_hosts *hosts, uint32_t rank);
-
-static uint32_t host_key(const struct rank_hosts *hosts, uint32_t rank)
-{
-    return (uint32_t)rank_computer(hosts, rank)->host_tid;
-}
-
-static uint32_t computer_key(const struct rank_hosts *hosts, uint32_t rank)
-{
-    const uint32_t number = (uint32_t)hosts->mapping.computers[rank] + 1;
-    return rank_computer(hosts, rank)->is_cluster ? 0 : number;
-}
-
-/* Appends "KEY COUNT " for each run of ranks with one key, from |rank| up to |end|. */
-static void add_runs(const struct rank_hosts *hosts, rank_key_f *key, uint32_t rank, uint32_t end,
-                     struct strbuf *text)
-{
-    for (uint32_t next; rank < end; rank = next) {
-        for (next = rank + 1; next < end && key(hosts, next) == key(hosts, rank);)
-            next++;
-        text_addf(text, "%u %u ", key(hosts, rank), next - rank);
-    }
-}
-
-static void describe_places(const struct mpirun *mpirun, size_t index, struct strbuf *variables)
-{
-    const struct rank_hosts *hosts = &mpirun->hosts;
-    const uint32_t first = first_rank_of(mpirun, index), end = first + hosts->requests[index].count;
-    text_addf(variables, OWNER_SLOTS "=");
-    add_runs(hosts, host_key, first, end, variables);
-    text_addf(variables, "%c" RANKS_PLAN "%u %u %zu ", 0, first, hosts->mapping.size, index);
-    add_runs(hosts, computer_key, 0, hosts->mapping.size, variables);
-    text_addf(variables, "%c" RANKS_NODES, 0);
-    for (uint32_t rank = first; hosts->job.count > 0 && rank < end; rank++) {
-        const struct computer *computer = rank_computer(hosts, rank);
-        text_addf(variables, "%s ", computer->is_node ? computer->name : "-");
-    }
-    text_add(variables, "", 1);
-}
-
-static void replace_variable(struct mpirun *mpirun, const char *name, const char *value)
-{
-    const char *old = getenv(name);
-    struct strbuf later = mpirun->replaced; /* the latest change is undone first */
-    mpirun->replaced = (struct strbuf){0};
-    text_addf(&mpirun->replaced, "%s%s%s%c", name, old ? "=" : "", old ? old : "", 0);
-    text_append(&mpirun->replaced, &later);
-    strbuf_fini(&later);
-    set_variable(name, value);
-}
-
-/* The tasks have most variables of the console anyway. Naming one also sends it to other hosts if
- * it describes this one, as DISPLAY does. */
-static void export_variables(struct mpirun *mpirun, const struct strbuf *variables)
-{
-    struct strbuf name = {0}, names = {0};
-    WORDS_EACH(variable, variables) {
-        const size_t length = strcspn(variable, "=");
-        text_cut(&name, 0);
-        text_add(&name, variable, length);
-        const bool is_sent = getenv(name.text) && !environment_is_of_host(name.text);
-        if (variable[length])
-            replace_variable(mpirun, name.text, variable + length + 1);
-        if (is_sent)
-            continue;
-        text_cut(&names, 0);
-        text_addf(&names, "%s:%s", settings_text(SETTING_PVM_EXPORT), name.text);
-        replace_variable(mpirun, setting_name(SETTING_PVM_EXPORT), names.text);
-    }
-    strbuf_fini(&name);
-    strbuf_fini(&names);
-}
-
-void mpirun_begin_part(const struct launch *launch, size_t index, struct strbuf *variables)
-{
-    struct mpirun *mpirun = launch->mpirun;
-    const struct mpirun_program *program = &mpirun->command.programs[index];
-    const struct launch_part *part = &launch->parts[index];
-    describe_places(mpirun, index, variables);
-    unsetenv(OWNER_SLOTS);
-    need_memory(paths_export_name(part->argv[-1], part->program) == 0);
-    if (getenv(PROGRAM_CALLER_NAME))
-        text_addf(variables, PROGRAM_CALLER_NAME "=%s%c", part->argv[-1], 0);
-    unsetenv(PROGRAM_CALLER_NAME);
-    export_variables(mpirun, &mpirun->command.variables);
-    export_variables(mpirun, &program->variables);
-}
-
-void mpirun_end_part(struct mpirun *mpirun, struct strbuf *variables)
-{
-    struct strbuf name = {0};
-    WORDS_EACH(variable, &mpirun->replaced) {
-        const size_t length = strcspn(variable, "=");
-        text_cut(&name, 0);
-        text_add(&name, variable, length);
-        if (variable[length])
-            set_variable(name.text, variable + length + 1);
-        else
-            unsetenv(name.text);
-    }
-    strbuf_fini(&name);
-    strbuf_fini(&mpirun->replaced);
-    strbuf_fini(variables);
 }
 
 void mpirun_destroy(struct mpirun *mpirun)

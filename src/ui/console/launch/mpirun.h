@@ -18,9 +18,6 @@ bool mpirun_take_hosts(struct launch *launch);
 int mpirun_place(struct launch *launch);
 /* For a restart: places the same number of ranks on the hosts that are present now. */
 bool mpirun_place_again(struct launch *launch);
-/* Describes the spawn of program |index|, and exports its variables until mpirun_end_part(). */
-void mpirun_begin_part(const struct launch *launch, size_t index, struct strbuf *variables);
-void mpirun_end_part(struct mpirun *mpirun, struct strbuf *variables);
 /* The daemon gives the tasks of a lost or unfit host to others. Returns false if it has. */
 bool mpirun_check_places(const struct launch *launch, const int *tids);
 /* Accepts NULL. */

@@ -6,7 +6,6 @@
 #include "console/launch/shared_files.h"
 #include "console/restart_check/results.h"
 #include "console/restart_check/texts.h"
-#include "settings/settings.h"
 #include "system/clock.h"
 #include "system/file.h"
 
@@ -55,12 +54,8 @@ static void restore_stream(int stream, int former)
     close(former);
 }
 
-/* Each launch appends the names of all variables to PVM_EXPORT, so that is set back. */
 static int launch_tasks(struct trial *trial, struct console *console, struct launch *launch)
 {
-    struct strbuf exported = {0};
-    const char *given = settings_text(SETTING_PVM_EXPORT);
-    text_addf(&exported, "%s", given ? given : "");
     launch->trial = (struct launch_trial){trial->until, take_digest, trial};
     launch->checkpoint.failures = &trial->failures;
     launch->checkpoint.only_commit = trial->only_commit;
@@ -68,8 +63,6 @@ static int launch_tasks(struct trial *trial, struct console *console, struct lau
     const int status = launch_run(console, launch);
     signals_init(false); /* the launch has taken the handlers away */
     signals_end_on_interrupt();
-    need_memory(setenv("PVM_EXPORT", strbuf_text(&exported), 1) == 0);
-    strbuf_fini(&exported);
     return status;
 }
 

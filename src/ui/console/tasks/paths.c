@@ -84,11 +84,9 @@ void paths_warn_of_hidden(const char *program)
                     path);
 }
 
-int paths_export_name(const char *word, const char *found)
+bool paths_is_command(const char *word, const char *found)
 {
-    if (strchr(word, '/') || !(program_is_in_system(found) || str_equal(word, found)))
-        return unsetenv(PROGRAM_CALLER_NAME);
-    return setenv(PROGRAM_CALLER_NAME, word, 1);
+    return !strchr(word, '/') && (program_is_in_system(found) || str_equal(word, found));
 }
 
 int paths_copy_always(void)

@@ -25,9 +25,9 @@ bool paths_find(const char *program, char path[SPAWN_WHERE_BYTES_MAX]);
 void paths_warn_of_hidden(const char *program);
 /* For --copy: sets PVM_COPY=always, unless that forbids copying. Returns 0, or -1. */
 int paths_copy_always(void);
-/* Lets other hosts look for |word| in their PATH, unless paths_find() has |found| a program outside
- * of the system. Returns 0, or -1 without memory. */
-int paths_export_name(const char *word, const char *found);
+/* True if other hosts are to look for |word| in their PATH: it has no slash, and paths_find() has
+ * not |found| a program outside of the system. */
+bool paths_is_command(const char *word, const char *found);
 /* Call if no daemon found |program|: prints its path if it is here or in PATH. */
 void paths_suggest(const char *program);
 

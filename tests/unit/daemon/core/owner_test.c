@@ -5,26 +5,32 @@
 #include "base/owner.h"
 #include "core/tables/place.h"
 #include "tap.h"
+#include "wire/caller.h"
 #include "wire/packed.h"
 #include "wire/reserved.h"
 
 #include <string.h>
 
-static void spawn(struct fake *fake, struct fake_task *task, uint32_t owner, uint32_t count)
+static void spawn_for(struct fake *fake, struct fake_task *task, struct wire_owner owner,
+                      uint32_t count)
 {
-    char variable[64];
-    const bool is_owner = task->tid == owner;
-    const char *const environment[] = {variable, OWNER_FIRST "=input"};
+    const bool is_owner = task->tid == owner.tid;
+    const struct wire_caller caller = {
+        .owner = {1, &owner}, .is_first = is_owner, .has_input = is_owner};
     const struct wire_sink sinks[2] = {{(int32_t)task->tid, 0, is_owner ? OWNER_TAG : 7}};
     struct message request = {.type = TM_SPAWN};
-    str_format(variable, sizeof(variable), OWNER_VARIABLE "=0x%x apart c t /", owner);
     request.tm_spawn = (struct wire_tm_spawn){.file = "w",
                                               .flags = is_owner ? SPAWN_NO_PARENT : 0,
                                               .where = "",
                                               .count = count,
-                                              .environment = {1 + is_owner, environment},
-                                              .sinks = {2, sinks}};
+                                              .sinks = {2, sinks},
+                                              .caller = {1, &caller}};
     fake_request(fake, task, &request);
+}
+
+static void spawn(struct fake *fake, struct fake_task *task, uint32_t owner, uint32_t count)
+{
+    spawn_for(fake, task, (struct wire_owner){.tid = owner}, count);
 }
 
 /* Takes all messages of |task|, and counts those of |operation|. */
@@ -54,7 +60,7 @@ static void test_numbers(void)
     spawn(fake, owner, owner->tid, 3);
     const struct fake_child *last = fake_child_of(fake, 2);
     OK(last->node == 1 && strstr(last->environment, "PVM_INDEX=2 PVM_COUNT=3"), "over all hosts");
-    OK(!strstr(last->environment, OWNER_FIRST), "a task cannot pass the request on");
+    OK(strstr(last->environment, OWNER_VARIABLE "="), "a task can pass its owner on");
     EQUAL(fake_enrol_child(fake, fake_child_of(fake, 0))->parent, STATUS_PARENT_NOT_SET, "hidden");
     fake_destroy(fake);
 }
@@ -103,8 +109,51 @@ static void test_input_order(void)
     fake_destroy(fake);
 }
 
+static void test_end_with_owner(bool ends_tasks)
+{
+    struct fake *fake = fake_create("");
+    struct fake_task *task = fake_machine(fake, 2), *other = fake_task(fake, 0, 77, 0);
+    const struct wire_owner owner = {.tid = task->tid, .ends_tasks = ends_tasks};
+    fake->ignores_signals = true;
+    spawn_for(fake, task, owner, 2);
+    EQUAL(fake_child_of(fake, 1)->last_signal, 0, "tasks run while their owner lives");
+    fake_close(fake, task);
+    spawn_for(fake, other, owner, 2);
+    for (size_t i = 0; i < 4; i++)
+        EQUAL(fake_child_of(fake, i)->last_signal, ends_tasks ? -9 : 0,
+              "they end with it if it has asked for that, also if they start after its end");
+    fake_destroy(fake);
+}
+
+static void test_record(void)
+{
+    const char *const login[] = {"HOME=/100% \xff\n"};
+    const struct wire_span spans[] = {{1, 2}, {2, 1}, {1, 2}, {0, 1}};
+    const struct wire_owner owner = {.tid = 7, .login = {1, login}};
+    struct strbuf text = {0};
+    struct arena arena = {0};
+    caller_format(&text, &(struct wire_caller){.owner = {1, &owner}, .computers = {4, spans}});
+    const struct wire_caller *read = caller_in(caller_parse(&arena, text.text));
+    SAME_TEXT(*caller_owner(read)->login.items, *login, "any bytes pass through a variable");
+    const struct rank_place place = caller_locate_rank(read, 3);
+    OK(place.size == 6 && place.launcher == 7, "a rank learns its numbers");
+    OK(place.local_rank == 2 && place.local_size == 4, "and its place on its computer");
+    EQUAL(caller_locate_rank(read, 5).local_size, 0, "unless Slurm has yet to choose that");
+    size_t accepted = 0;
+    while (text.length > 0) {
+        text.text[--text.length] = '\0';
+        accepted += caller_parse(&arena, text.text).count;
+    }
+    EQUAL(accepted, 0, "a part of the text is no record");
+    strbuf_fini(&text);
+    arena_fini(&arena);
+}
+
 int main(void)
 {
+    test_end_with_owner(true);
+    test_end_with_owner(false);
+    test_record();
     test_numbers();
     test_descendants();
     test_input_order();

@@ -73,7 +73,7 @@ static void questions(void)
     struct message got;
     int fields[8];
     client_setcontext(task, 5);
-    const int wait = client_spawn(task, "prog", argv, 3, "here", 4, environment);
+    const int wait = client_spawn(task, "prog", argv, 3, "here", 4, environment, NULL);
     const struct message watch = sent_to_daemon();
     OK(watch.type == TM_NOTIFY && watch.tm_notify.tids.items[0] == (uint32_t)room_tid(1),
        "the daemon is to tell when the manager ends");
@@ -209,7 +209,7 @@ static void end(void)
     struct message request = {.type = TM_CONFIG}, got;
     const int wait = client_request(task, &request);
     question(CONFIG);
-    const int spawn = client_spawn(task, "worker", NULL, 0, "", 2, NULL);
+    const int spawn = client_spawn(task, "worker", NULL, 0, "", 2, NULL, NULL);
     question(SPAWN);
     say_ended(room_tid(1));
     const struct message again = sent_to_daemon();
@@ -221,7 +221,7 @@ static void end(void)
     OK(sent_to_daemon().type == MESSAGE_NONE, "a spawn is not repeated");
     EQUAL(client_answer(task, spawn, &arena, &got), 1, "it ends");
     EQUAL(got.tm_spawned.status, CLIENT_PvmHostFail, "with the code for tasks that may have run");
-    client_spawn(task, "worker", NULL, 0, "", 2, NULL);
+    client_spawn(task, "worker", NULL, 0, "", 2, NULL, NULL);
     OK(sent_to_daemon().type == TM_SPAWN, "the next spawn goes to the daemon at once");
     say_manager(room_tid(1));
     say_manager(0);

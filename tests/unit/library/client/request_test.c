@@ -59,7 +59,7 @@ static void contents(void)
     char *argv[] = {"one", "two", NULL}, *environment[] = {"A=b", NULL}, *hosts[] = {"x", "y"};
     client_setcontext(task, 5);
     client_setopt(task, 4, ROOM_TID, NULL);
-    client_spawn(task, "prog", argv, 3, NULL, 4, environment);
+    client_spawn(task, "prog", argv, 3, NULL, 4, environment, NULL);
     const struct message spawn = sent();
     OK(spawn.type == TM_SPAWN && strcmp(spawn.tm_spawn.file, "prog") == 0 &&
            spawn.tm_spawn.flags == 3 && strcmp(spawn.tm_spawn.where, "") == 0 &&
@@ -92,9 +92,11 @@ static void parameters(void)
 {
     char *hosts[] = {"x", NULL};
     const int task_tid = 0x40002, host = 0x40000;
-    EQUAL(client_spawn(task, "p", NULL, 0, NULL, 0, NULL), CLIENT_PvmBadParam, "to spawn none");
-    EQUAL(client_spawn(task, NULL, NULL, 0, NULL, 1, NULL), CLIENT_PvmBadParam, "to spawn nothing");
-    EQUAL(client_spawn(task, "p", NULL, 0, NULL, 1 << 20, NULL), CLIENT_PvmBadParam,
+    EQUAL(client_spawn(task, "p", NULL, 0, NULL, 0, NULL, NULL), CLIENT_PvmBadParam,
+          "to spawn none");
+    EQUAL(client_spawn(task, NULL, NULL, 0, NULL, 1, NULL, NULL), CLIENT_PvmBadParam,
+          "to spawn nothing");
+    EQUAL(client_spawn(task, "p", NULL, 0, NULL, 1 << 20, NULL, NULL), CLIENT_PvmBadParam,
           "more than there are tids");
     EQUAL(client_addhosts(task, hosts, 0), CLIENT_PvmBadParam, "no hosts");
     EQUAL(client_addhosts(task, hosts, 4096), CLIENT_PvmBadParam, "too many hosts");
@@ -174,7 +176,7 @@ static void no_memory(void)
     struct message got;
     for (uint64_t nth = 1; nth < 60 && wait < 0; nth++) {
         mem_fail_at(nth, 0);
-        wait = client_spawn(task, "p", argv, 0, NULL, 1, NULL);
+        wait = client_spawn(task, "p", argv, 0, NULL, 1, NULL, NULL);
         mem_fail_at(0, 0);
         wrong += wait < 0 && (wait != CLIENT_PvmNoMem || !client_out_is_empty(task));
     }

@@ -2,7 +2,6 @@
 /* The command line of `pvm mpirun`, its hosts, and the mapping of ranks to them. */
 #include "base/each.h"
 #include "base/mem.h"
-#include "base/ranks.h"
 #include "base/rng.h"
 #include "console/mpirun/command_line.h"
 #include "console/mpirun/mapping.h"
@@ -234,15 +233,6 @@ static void any_text_gets_ranks_or_an_error(void)
     strbuf_fini(&file);
 }
 
-static void plans(void)
-{
-    struct rank_place found;
-    OK(ranks_locate("2 5 1 1 2 2 1 1 2", 1, &found), "a daemon finds a rank in the plan");
-    OK(found.rank == 3 && found.size == 5 && found.program == 1, "with its numbers");
-    OK(found.local_rank == 2 && found.local_size == 4, "and its place on its computer");
-    OK(!ranks_locate("2 5 1 1 2", 1, &found), "a plan that is too short lacks it");
-}
-
 int main(void)
 {
     TEST(command_lines);
@@ -252,6 +242,5 @@ int main(void)
     TEST(order_of_parameters);
     TEST(refused_parameters);
     TEST(any_text_gets_ranks_or_an_error);
-    TEST(plans);
     return tap_done();
 }
