@@ -46,7 +46,7 @@ void pvmi_skip_fences(int is_on);
  * only megabytes of long messages open one, and no send waits: later calls write the rest. */
 void pvmi_route_only_bulk(void);
 
-/* What a caller tells the daemons: wire/caller.h. The calls that take one accept NULL. */
+/* The record for the daemons: wire/caller.h. The calls that take one accept NULL. */
 struct wire_caller;
 
 /* A program that travels (base/program.h), for a task that starts its processes itself. */

@@ -170,8 +170,7 @@ static void follow_jobs(struct console *console)
         ends_print_running(console);
     else if (signal_pending())
         out_explain("stopped by signal %d before the job finished; `pvm ps -a` shows whether its "
-                    "tasks still run",
-                    signal_pending());
+                    "tasks still run", signal_pending());
     else if (console->exit_status == 0)
         console->exit_status = console->jobs.exit_status;
 }

@@ -23,7 +23,7 @@ console_sources = files(
   'launch/shared_files.c',
   'launch/stuck.c', 'launch/verdict.c', 'launch/mpirun.c', 'launch/rank_hosts.c', 'launch/ranks.c',
   'mpirun/command_line.c', 'mpirun/host_entries.c', 'mpirun/map_policy.c', 'mpirun/mapping.c',
-  'mpirun/parameters.c', 'launch/parameter_files.c',
+  'mpirun/parameters.c', 'mpirun/parameter_files.c',
   'restart_check/commits.c', 'restart_check/ignored.c', 'restart_check/restart_check.c',
   'restart_check/results.c', 'restart_check/texts.c', 'restart_check/trial.c',
   'restart_check/work_folder.c',

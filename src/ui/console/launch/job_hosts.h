@@ -5,7 +5,7 @@
 #ifndef CONSOLE_LAUNCH_JOB_HOSTS_H
 #define CONSOLE_LAUNCH_JOB_HOSTS_H
 
-#include "console/launch/spans.h"
+#include "console/common/spans.h"
 #include "run/options/hostfiles.h"
 #include "run/protocol/named_hosts.h"
 

@@ -21,7 +21,7 @@
 /* When the tasks are ended after one has failed. */
 enum launch_ending { LAUNCH_END_IF_STUCK, LAUNCH_END_AT_ONCE, LAUNCH_END_NEVER };
 
-/* What a failure means. Zeros are the rules of `pvm -np`. */
+/* The meaning of a failure. Zeros are the rules of `pvm -np`. */
 struct launch_policy {
     enum launch_ending ending;
     bool blames_first;       /* later failures are effects of the first, and do not count */

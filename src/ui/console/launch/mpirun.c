@@ -9,7 +9,7 @@
 #include "console/commands/syntax.h"
 #include "console/launch/detach.h"
 #include "console/launch/options.h"
-#include "console/launch/parameter_files.h"
+#include "console/mpirun/parameter_files.h"
 #include "console/launch/rank_hosts.h"
 #include "console/mpirun/parameters.h"
 #include "publish/host_table.h"

@@ -5,7 +5,6 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "base/names.h"
-#include "console/mpirun/parameters.h"
 
 #include <stddef.h>
 
@@ -123,18 +122,24 @@ static void take_refusal(struct parser *parser)
     text_fail(parser->error, "%s is not supported; %s", parser->word, parser->option->detail);
 }
 
+void mpirun_add_parameter(struct strbuf *list, const char *source, const char *name,
+                          const char *value)
+{
+    text_addf(list, "%s%c%s%c%s%c", source, 0, name, 0, value, 0);
+}
+
 /* Open MPI passes each parameter on to the ranks as a variable. The detail is its prefix. */
 static void take_parameter(struct parser *parser)
 {
     const char *name = parser->values[0], *value = parser->values[1];
-    parameters_add(&parser->command->parameters, "the command line", name, value);
+    mpirun_add_parameter(&parser->command->parameters, "the command line", name, value);
     text_addf(&parser->command->variables, "%s%s=%s%c", parser->option->detail, name, value, 0);
 }
 
 static void take_parameter_files(struct parser *parser)
 {
-    parameters_add(&parser->command->parameters, "", "mca_base_param_file_prefix",
-                   parser->values[0]);
+    mpirun_add_parameter(&parser->command->parameters, "", "mca_base_param_file_prefix",
+                         parser->values[0]);
 }
 
 /* ---- the table ---- */

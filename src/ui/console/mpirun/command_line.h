@@ -39,6 +39,11 @@ struct mpirun_command {
 /* Takes an option of `pvm -np` from the start of |words|. Returns the number of its words, or 0. */
 typedef int mpirun_other_option(void *context, char **words);
 
+/* MCA parameters are kept in a word list, with three words for each. A later one overrides an
+ * earlier one. */
+void mpirun_add_parameter(struct strbuf *list, const char *source, const char *name,
+                          const char *value);
+
 /* Parses |words|, which end with NULL. Returns 0, or -1 with |error|. The command is complete only
  * after parameters_apply(). */
 int mpirun_parse(struct mpirun_command *command, char **words, mpirun_other_option *other,

@@ -5,7 +5,6 @@
 #include "base/each.h"
 #include "base/environment.h"
 #include "base/names.h"
-#include "console/mpirun/command_line.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -50,11 +49,6 @@ const char *parameters_find(const struct strbuf *list, const char *names)
 
 /* ---- sources ---- */
 
-void parameters_add(struct strbuf *list, const char *source, const char *name, const char *value)
-{
-    text_addf(list, "%s%c%s%c%s%c", source, 0, name, 0, value, 0);
-}
-
 void parameters_add_environment(struct strbuf *list, char *const *environment)
 {
     for (char name[WORD_BYTES]; *environment; environment++) {
@@ -64,7 +58,7 @@ void parameters_add_environment(struct strbuf *list, char *const *environment)
             continue;
         const char *start = variable + (has_prefix ? strlen("OMPI_MCA_") : 0);
         str_format(name, sizeof(name), "%.*s", (int)(equals - start), start);
-        parameters_add(list, "the environment", name, equals + 1);
+        mpirun_add_parameter(list, "the environment", name, equals + 1);
     }
 }
 
@@ -294,6 +288,6 @@ void parameters_list_options(const struct strbuf *list, struct strbuf *options)
         ARRAY_EACH(row, rows, ARRAY_LEN(rows))
             matters |= *each.name && text_is_listed(each.name, row->names);
         if (matters)
-            parameters_add(options, "--mca", each.name, each.value);
+            mpirun_add_parameter(options, "--mca", each.name, each.value);
     }
 }

@@ -3,14 +3,11 @@
 #ifndef CONSOLE_MPIRUN_PARAMETERS_H
 #define CONSOLE_MPIRUN_PARAMETERS_H
 
-#include "run/util/text.h"
+#include "console/mpirun/command_line.h"
 
-struct mpirun_command;
+/* A |list| is one of mpirun_add_parameter(). */
 
-/* Parameters are kept in a word list, with three words for each: its source, its name and its
- * value. A later one overrides an earlier one. */
-void parameters_add(struct strbuf *list, const char *source, const char *name, const char *value);
-/* Appends those of the variables OMPI_MCA_* and PRTE_MCA_*. */
+/* Appends the parameters of the variables OMPI_MCA_* and PRTE_MCA_*. */
 void parameters_add_environment(struct strbuf *list, char *const *environment);
 /* Appends those in |text|, a file such as mca-params.conf. */
 void parameters_add_file(struct strbuf *list, const char *path, const char *text, const char *home);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The system's files are those of the Open MPI that the user's PATH leads to. */
-#include "console/launch/parameter_files.h"
+#include "console/mpirun/parameter_files.h"
 
 #include "base/program.h"
 #include "console/mpirun/parameters.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A growing list of spans, for the record of a spawn (wire/caller.h). */
-#ifndef CONSOLE_LAUNCH_SPANS_H
-#define CONSOLE_LAUNCH_SPANS_H
+#ifndef CONSOLE_COMMON_SPANS_H
+#define CONSOLE_COMMON_SPANS_H
 
 #include "base/mem.h"
 #include "run/util/text.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Reads the files from which Open MPI 4 and 5 take MCA parameters (console/mpirun/parameters.h). */
-#ifndef CONSOLE_LAUNCH_PARAMETER_FILES_H
-#define CONSOLE_LAUNCH_PARAMETER_FILES_H
+#ifndef CONSOLE_MPIRUN_PARAMETER_FILES_H
+#define CONSOLE_MPIRUN_PARAMETER_FILES_H
 
 #include "base/str.h"
 
