@@ -255,7 +255,7 @@ static int store_bundle(const struct bundle *bundle, const struct strbuf *conten
     return failure ? failure : unpack_all(path, bundle, content->text);
 }
 
-bool bundle_file_store(const struct bundle_originals *originals, char path[PATH_MAX],
+bool bundle_file_store(struct bundle_originals *originals, char path[PATH_MAX],
                        struct strbuf *problem)
 {
     char folder[PLACE_PATH_BYTES];

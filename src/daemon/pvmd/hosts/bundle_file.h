@@ -22,7 +22,7 @@ int bundle_file_main(const char *own_path, char *const *words);
 int bundle_file_unpack(const char *own_path);
 /* Stores a bundle of the |originals| in this host's cache, and writes the |path| of its daemon.
  * Returns false with the cause in |problem|. */
-bool bundle_file_store(const struct bundle_originals *originals, char path[PATH_MAX],
+bool bundle_file_store(struct bundle_originals *originals, char path[PATH_MAX],
                        struct strbuf *problem);
 /* If this program is the fitted copy of a bundle, writes the |path| of that bundle and returns it.
  * Otherwise it returns |own_path|. */

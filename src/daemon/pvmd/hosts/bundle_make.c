@@ -21,7 +21,7 @@
 
 struct making {
     const char *own_path;
-    const struct bundle_originals *originals; /* NULL = the files are read */
+    struct bundle_originals *originals; /* NULL = the files are read */
     struct bundle bundle;
     struct strbuf *content, *problem;
 };
@@ -112,7 +112,7 @@ void bundle_originals_open(struct bundle_originals *originals, const char *own_p
     *originals = (struct bundle_originals){.own_path = own_path};
     for (size_t i = 0; i < BUNDLE_MEMBERS; i++)
         if (bundle_find_member(own_path, i, path) && stat(path, &originals->statuses[i]) == 0)
-            originals->files[i] = mapped_file_open(path);
+            originals->files[i] = mapped_file_hold(path);
 }
 
 void bundle_originals_close(struct bundle_originals *originals)
@@ -135,7 +135,7 @@ static bool is_overwritten(const char *path, const struct stat *original)
 static int read_member(const struct making *making, size_t member, struct strbuf *content,
                        char path[PATH_MAX])
 {
-    const struct bundle_originals *originals = making->originals;
+    struct bundle_originals *originals = making->originals;
     const bool exists = bundle_find_member(making->own_path, member, path);
     if (!originals)
         return exists ? file_read(path, BUNDLE_BYTES_MAX, content) : 0;
@@ -143,6 +143,8 @@ static int read_member(const struct making *making, size_t member, struct strbuf
         return 0;
     if (exists && is_overwritten(path, &originals->statuses[member]))
         return ESTALE;
+    if (!mapped_file_extend(&originals->files[member], (size_t)originals->statuses[member].st_size))
+        return ENOMEM;
     strbuf_add(content, originals->files[member].bytes, originals->files[member].length);
     return 0;
 }
@@ -261,7 +263,7 @@ static bool finish_bundle(struct making *making, bool are_added)
     return making->problem->length == 0 && !making->problem->failed;
 }
 
-bool bundle_make_of(struct strbuf *content, const struct bundle_originals *originals,
+bool bundle_make_of(struct strbuf *content, struct bundle_originals *originals,
                     struct strbuf *problem)
 {
     struct making making = {.own_path = originals->own_path,

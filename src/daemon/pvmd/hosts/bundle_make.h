@@ -21,8 +21,7 @@ bool bundle_make(struct strbuf *content, const char *own_path, const char *proce
 void bundle_each_processor(const char *own_path,
                            void (*visit)(const char *own_path, const char *processor));
 
-/* The members of an installation, which stay readable when it is replaced. They are mapped, because
- * a daemon may be short of descriptors. */
+/* The members of an installation, which stay readable when it is replaced. */
 struct bundle_originals {
     const char *own_path;
     struct mapped_file files[BUNDLE_MEMBERS];
@@ -32,7 +31,7 @@ struct bundle_originals {
 void bundle_originals_open(struct bundle_originals *originals, const char *own_path);
 void bundle_originals_close(struct bundle_originals *originals);
 /* As bundle_make() for this host, from these files. */
-bool bundle_make_of(struct strbuf *content, const struct bundle_originals *originals,
+bool bundle_make_of(struct strbuf *content, struct bundle_originals *originals,
                     struct strbuf *problem);
 /* Writes the |path| of a |member| in this installation. False if it has none. */
 bool bundle_find_member(const char *own_path, size_t member, char path[PATH_MAX]);
