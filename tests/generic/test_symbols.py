@@ -9,7 +9,7 @@ libgen locale math net/if netdb netinet/in poll pthread pwd regex sched setjmp s
 stdlib string strings sys/mman sys/resource sys/select sys/socket sys/stat sys/statvfs sys/time
 sys/uio sys/utsname sys/wait termios time unistd wchar wctype""".split()
 COMMON = set("""dladdr dlinfo environ flock freeifaddrs getentropy getifaddrs getloadavg ioctl
-strsep usleep wait4""".split())
+memmem strsep usleep wait4""".split())
 # Users type these paths, or are told of them: src/common/system/paths.h.
 TEXTS = {"/proc/", "/proc/self/fd/", "/proc/sys/kernel/yama/ptrace_scope"}
 # It looks for this text in users' programs, and warns of it.

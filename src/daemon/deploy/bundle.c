@@ -177,7 +177,8 @@ bool bundle_is_stale(const char *file, size_t file_bytes, char release[BUNDLE_RE
 {
     static const char head[] = "pvmd ", tail[] = ", compatible with PVM";
     const char *end = file + file_bytes;
-    const size_t series = strlen(PVM_RELEASE) - strlen(strrchr(PVM_RELEASE, '.') + 1);
+    char series[] = PVM_RELEASE;
+    strrchr(series, '.')[1] = '\0';
     for (const char *at = file; (at = memchr(at, *head, (size_t)(end - at))); at++) {
         if (!str_has_prefix(at, head))
             continue;
@@ -185,7 +186,7 @@ bool bundle_is_stale(const char *file, size_t file_bytes, char release[BUNDLE_RE
         const size_t length = strspn(number, DIGITS ".");
         if (length > 0 && str_has_prefix(number + length, tail)) {
             str_format(release, BUNDLE_RELEASE_BYTES, "%.*s", (int)length, number);
-            return strncmp(release, PVM_RELEASE, series) != 0;
+            return !str_has_prefix(release, series);
         }
     }
     return false;
