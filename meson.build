@@ -27,6 +27,7 @@ if get_option('buildtype') == 'debugoptimized' and get_option('debug')
 endif
 if cc.get_id() == 'clang' # it would fuse a * b + c on aarch64, and hosts would round differently
   add_project_arguments('-ffp-contract=off', language: 'c')
+  add_project_arguments('-Wno-c2y-extensions', language: 'c') # for __COUNTER__, in src/mpi
 endif
 if get_option('fuzz') # so that libFuzzer sees which paths an input takes in the layers too
   add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
