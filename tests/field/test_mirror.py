@@ -130,6 +130,13 @@ def make_small(host):
 
 
 @full
+def test_a_detached_run_announces_a_large_first_transfer_once(vm):
+    said = vm.sh(f"truncate -s 201M raw; {DETACH} ls ::: raw").err
+    assert said.count("sending 201.0 MiB to the controller's host") == 1, said
+    vm.sh("pvm runs a wait")
+
+
+@full
 def test_a_host_without_room_leaves_the_jobs_to_one_with_room(vm, hosts, north):
     make_small(north)
     hosts.make("south")
