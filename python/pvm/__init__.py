@@ -27,11 +27,11 @@ try:
     if not getattr(sys, "_is_gil_enabled", lambda: True)():
         raise ImportError("pvm needs the GIL: leave out PYTHON_GIL=0 and -X gil=0", name="pvm")
 except ImportError as error:
-    if "undefined symbol" in error.msg:
-        raise ImportError("the libpvm3.so.3 found is too old, such as PVM 3.4's: put the new one's "
-                          "folder in LD_LIBRARY_PATH (for a worker, in ~/.pvmprofile of its host), "
-                          "or install the complete package by pip",
-                          name="pvm") from error
+    if "undefined symbol" in error.msg:  # such as pvmi_protocol_15
+        raise ImportError("the libpvm3.so.3 found has another protocol than this package: after an "
+                          "upgrade of PVM, run pip install again. If that library is too old, such "
+                          "as PVM 3.4's, put the new one's directory in LD_LIBRARY_PATH (for a "
+                          "worker, in ~/.pvmprofile of its host)", name="pvm") from error
     if error.msg.startswith(f"{error.path}: cannot open"):  # glibc's words for another processor
         raise ImportError("No module named 'pvm._core' for this computer's processor; install the "
                           "package here", name="pvm") from error

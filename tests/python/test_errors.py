@@ -3,7 +3,9 @@
 import contextlib
 import functools
 import os
+import pathlib
 import pickle
+import re
 import shutil
 import sys
 
@@ -12,8 +14,10 @@ import pytest
 
 import fakessh
 import pvm
+import pvmtest
 import work
 from helpers import REFUSAL
+from pvm._base import _launch
 
 pytestmark = pytest.mark.newer
 
@@ -39,7 +43,18 @@ def test_library_of_pvm_3(box):
     os.mkdir("old")
     box.run(["cc", "-shared", "-xc", os.devnull, "-Wl,-soname,libpvm3.so.3", "-o", "old/lib.so"])
     error = box.run(["env", "LD_PRELOAD=old/lib.so", sys.executable, "-c", "import pvm"]).err
-    assert "libpvm3.so.3 found is too old" in error.splitlines()[-1]
+    assert "too old, such as PVM 3.4's" in error.splitlines()[-1]
+
+
+def test_a_package_for_another_protocol_asks_for_pip_and_counts_as_missing_on_a_host(box):
+    shutil.copytree(os.path.dirname(pvm.__file__), "pvm")
+    core = pathlib.Path("pvm", os.path.basename(pvm._core.__file__))
+    core.write_bytes(re.sub(rb"pvmi_protocol_\d\d", b"pvmi_protocol_00", core.read_bytes()))
+    env = ["env", f"PYTHONPATH={os.getcwd()}", f"LD_LIBRARY_PATH={pvmtest.Build().lib}"]
+    error = box.run([*env, sys.executable, "-c", "import pvm"]).err.splitlines()[-1]
+    assert "another protocol than this package" in error and "run pip install again" in error
+    done = box.run([*env, sys.executable, *_launch.python_arguments("pvm.worker", home="/absent")])
+    assert _launch.lacks_package(done.out) and not done.err
 
 
 def test_several_hosts_in_one_string(box):

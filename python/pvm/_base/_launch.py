@@ -23,7 +23,7 @@ PYTHON_NAME = f"python{PYTHON}{sys.abiflags}"
 # the folders that lead to the client's folder and to a script makes NFS look for new names.
 # If the package or the version is missing, the client looks for it and tries again. So that start
 # ends with status 0, or `pvm why` would list a failed task. Only a script, run by main(), is not
-# tried again.
+# tried again. A host's own package counts as missing if it was built for another libpvm3.
 _BOOTSTRAP = """import os, sys
 _, module, folder, home, wanted = sys.argv[:5]
 del sys.argv[:5]
@@ -46,8 +46,10 @@ try:
     del sys.path[0]
     main = __import__(module, fromlist=["main"]).main
 except ImportError as error:
+    if "undefined symbol" in str(error.__cause__) and not os.path.isdir(home + "/pvm"):
+        error = ImportError("No module named 'pvm' for this PVM; run pip install again")
     if module == "pvm._base._launch" or not str(error).startswith("No module named 'pvm"):
-        raise
+        raise error
     print(error)
 else:
     main(*sys.argv)

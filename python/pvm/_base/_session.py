@@ -162,6 +162,9 @@ def _make_error(call: str, code: int, text: bytes, reason: bytes) -> errors.Erro
         if was_halted(last):
             return halted(call)
     words = os.fsdecode(reason).strip() or f"{call}(): {text.decode()}"
+    if code == lib.PvmBadVersion and call == "mytid":
+        words += (".\nTo use this virtual machine, upgrade PVM or the Python package so that both "
+                  "have one protocol. To work beside it, set PVM_VMID to any new name")
     return errors.from_code(words, call, code)
 
 

@@ -99,21 +99,37 @@ def serve(listener, status, words, protocol):
                              struct.pack(">II", 0x80040000, 0))
 
 
-@pytest.mark.parametrize("answer, wanted", [
-    ((0, "", OF_4_5), r"a PVM before 5\.0\.0; set PVM_VMID.*`pvm halt`.*without store=.*wait`"),
-    ((BAD_VERSION, "PVM 99.0.0 (protocol 999)", 999),
-     r"PVM 99\.0\.0 \(protocol 999\); link a static program again")])
-def test_the_library_refuses_other_daemons(vm, answer, wanted):
+@contextlib.contextmanager
+def other_daemon(vm, answer):
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(vm.tmp / "sock"))
         listener.listen()
         daemon = threading.Thread(target=serve, args=(listener, *answer))
         daemon.start()
         try:
-            said = vm.sh(f"PVMSOCK={vm.tmp}/sock pvm conf", status=1).err
+            yield vm.tmp / "sock"
         finally:
             listener.shutdown(socket.SHUT_RDWR)
             daemon.join()
+
+
+@pytest.mark.parametrize("answer", [(0, "", OF_4_5), (BAD_VERSION, "PVM 99.0.0", 999)])
+def test_python_names_the_remedies_and_starts_no_second_machine(vm, answer):
+    with other_daemon(vm, answer) as path:
+        vm.env["PVMSOCK"] = str(path)
+        said = vm.python("import pvm; pvm.Executor(1)", status=1).err
+        del vm.env["PVMSOCK"]
+    assert re.search(f"{OWN_WORDS}, and the virtual machine runs .*upgrade.*PVM_VMID", said, re.S)
+    assert not vm.daemons()
+
+
+@pytest.mark.parametrize("answer, wanted", [
+    ((0, "", OF_4_5), r"a PVM before 5\.0\.0; set PVM_VMID.*`pvm halt`.*without store=.*wait`"),
+    ((BAD_VERSION, "PVM 99.0.0 (protocol 999)", 999),
+     r"PVM 99\.0\.0 \(protocol 999\); link a static program again")])
+def test_the_library_refuses_other_daemons(vm, answer, wanted):
+    with other_daemon(vm, answer) as path:
+        said = vm.sh(f"PVMSOCK={path} pvm conf", status=1).err
     assert re.search(f"{OWN_WORDS}, and the virtual machine runs {wanted}", said, re.S)
 
 
