@@ -78,13 +78,12 @@ static PyObject *core_node_notice(PyObject *module, PyObject *args)
 
 static PyObject *core_demand_words(PyObject *module, PyObject *args, PyObject *named)
 {
-    static char *names[] = {"jobs", "most", "cpus", "gpu_parts", "mib", "can_drain", "done", NULL};
+    static char *names[] = {"jobs", "most", "cpus", "gpu_parts", "mib", "can_drain", NULL};
     struct demand_size size = {0};
     char words[DEMAND_WORDS_BYTES];
     int can_drain;
-    if (!PyArg_ParseTupleAndKeywords(args, named, "IIIIIpI", names, &size.jobs, &size.most,
-                                     &size.cpus, &size.gpu_parts, &size.mib, &can_drain,
-                                     &size.done))
+    if (!PyArg_ParseTupleAndKeywords(args, named, "IIIIIp", names, &size.jobs, &size.most,
+                                     &size.cpus, &size.gpu_parts, &size.mib, &can_drain))
         return NULL;
     size.can_drain = can_drain != 0;
     return PyUnicode_FromString(demand_size_write(&size, words));

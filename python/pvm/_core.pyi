@@ -180,8 +180,8 @@ class Tenure:
 def node_notice(task_socket: bytes, /) -> tuple[int, int]:
     """How many signals Slurm has sent to this compute node, and the last of them."""
 
-def demand_words(jobs: int, most: int, cpus: int, gpu_parts: int, mib: int, can_drain: bool,
-                 done: int) -> str:
+def demand_words(jobs: int, most: int, cpus: int, gpu_parts: int, mib: int,
+                 can_drain: bool) -> str:
     """The words of a demand for compute nodes; src/compute/pool/demand.h explains the fields."""
 
 class Queue:

@@ -116,7 +116,7 @@ class Cluster:
         words = _core.demand_words(
             jobs=jobs, most=CALLS_MAX, cpus=cpus or 1, gpu_parts=int(gpus * 1e6),
             mib=math.ceil(memory_bytes / 2**20),
-            can_drain=not (setup.is_actor or setup.initializer), done=self._results)
+            can_drain=not (setup.is_actor or setup.initializer))
         facts = {"places": self.places if self._needs else self._host.cpus}
         with suppress(errors.Error):
             facts = _session.inquire(f"demand {self.key} {words}", self._tid, lapse_s)[0]

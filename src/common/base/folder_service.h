@@ -34,8 +34,7 @@
  * of such strings, each led by an enum folder_answer, and then an empty one. The first comes
  * unasked.
  *
- *     prepare HOSTS  makes their copies now. A daemon of 4.2.0 gets its copy only in this way, and
- *                    its tasks must be spawned in that directory.
+ *     prepare HOSTS  makes their copies now.
  *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
  *     changes        names what a sync would move
  *     edits          the same only for the folder itself; both imply --no-edits

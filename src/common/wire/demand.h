@@ -7,12 +7,11 @@
  * next three unless they are 0. With IS_SHARED one task runs all jobs of a node, else each job has
  * a task. pool/demand.h writes and reads these words.
  *
- * Three more words may follow, which older daemons ignore.
+ * Two more words may follow.
  * With CAN_DRAIN the run ends the tasks that the answer lists in `drain`, as "t60003 t64003",
  * after their present jobs. Only such a run gets an extra allocation (pool/coverage.h).
  * With TEST_TASKS, Slurm is only asked whether it would take a spawn of that many tasks;
  * `queue` is set if it would.
- * DONE counts the jobs that have ended, by which a daemon of 4.4.0 limits a drain.
  *
  * The answer has `places` for tasks on the nodes that were granted, how many of them are `free`,
  * the `life` in seconds of the latest allocation, and maybe `queue` or a final `refusal` in words.

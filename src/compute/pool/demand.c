@@ -8,9 +8,9 @@
 
 const char *demand_size_write(const struct demand_size *size, char words[DEMAND_WORDS_BYTES])
 {
-    str_format(words, DEMAND_WORDS_BYTES, "%u %u %u %u %u %u %d %d %u %u", size->jobs, size->most,
+    str_format(words, DEMAND_WORDS_BYTES, "%u %u %u %u %u %u %d %d %u", size->jobs, size->most,
                size->cpus, size->gpu_parts, size->mib, size->minutes, size->is_shared,
-               size->can_drain, size->test_tasks, size->done);
+               size->can_drain, size->test_tasks);
     return words;
 }
 
@@ -33,7 +33,6 @@ const char *demand_size_read(struct demand_size *size, const char *words)
     size->is_shared = take_number(&words) != 0;
     size->can_drain = take_number(&words) != 0;
     size->test_tasks = take_number(&words);
-    size->done = take_number(&words);
     if (size->cpus == 0)
         size->cpus = 1;
     return words;

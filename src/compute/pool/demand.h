@@ -17,7 +17,6 @@ struct demand_size {
     bool is_shared;                   /* one task runs all jobs of a node */
     bool can_drain;                   /* its tasks end between two jobs if they are asked to */
     uint32_t test_tasks;              /* it only asks whether Slurm would take such a spawn */
-    uint32_t done;                    /* jobs that have ended; only 4.4.0 reads it */
     uint64_t run;                     /* the daemon's number for the demand, which never recurs */
     bool is_extra;                    /* the daemon wants an extra allocation: pool/coverage.h */
 };

@@ -131,7 +131,6 @@ static void write_demand(struct dispatch *dispatch, struct cluster *cluster, siz
 {
     const struct options *options = dispatch->options;
     const struct needs *needs = &options->needs;
-    const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
     const uint64_t needed_s = options->needed_us ? options->needed_us / US_PER_S + START_S : 0;
     const struct demand_size size = {.jobs = (uint32_t)jobs,
                                      .most = jobs_of_node_max(dispatch, cluster),
@@ -140,8 +139,7 @@ static void write_demand(struct dispatch *dispatch, struct cluster *cluster, siz
                                      .mib = (uint32_t)((needs->memory_bytes + 0xfffff) >> 20),
                                      .minutes = (uint32_t)((needed_s + 59) / 60),
                                      .is_shared = true,
-                                     .can_drain = true,
-                                     .done = (uint32_t)(counts.succeeded + counts.failed)};
+                                     .can_drain = true};
     char text[DEMAND_WORDS_BYTES];
     text_addf(words, "%s", demand_size_write(&size, text));
 }

@@ -387,9 +387,7 @@ static void serve_request(struct rd request, struct rd tails, struct wr *answer,
         struct rollback work = {
             .file = file, .commit = commit, .folder = folder, .ended_ns = ended_ns};
         const enum rollback_proof proof = rd_u8(&request);
-        work.tail.start = file.length; /* for PVM 4.3.0, which sends no tails */
-        if (rd_left(&tails) > 0)
-            work.tail = written_tail_next(&tails);
+        work.tail = written_tail_next(&tails);
         str_copy(work.cut_line, sizeof(work.cut_line), written_next_string(&request));
         take_step(&work, step, proof);
         wr_u8(answer, (uint8_t)work.flags);

@@ -10,7 +10,7 @@
  *
  * ROLLBACK_BEGIN_UNCUT is for a job that has ended right at the commit. It repeats no step, and the
  * later bytes may be buffers that were flushed at its end. The step is also for a job whose end pvm
- * has not seen, so that a host with PVM 4.3.0 cuts nothing either.
+ * has not seen.
  *
  * Both messages have an int length and then bytes, with the strings of wire/written_file.h:
  *
@@ -19,7 +19,7 @@
  *   answer   for each file flags (1), words for the user that follow its name, and the first line
  *            that was cut off; both may be ""
  *
- * From PVM 4.4.0 a second length and further bytes follow: a struct written_tail for each file. The
+ * A second length and further bytes follow: a struct written_tail for each file. The
  * request has the tail of the last start, and the answer tells where the next tail starts.
  */
 #ifndef RUN_FILES_ROLLBACK_H
