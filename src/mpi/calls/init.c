@@ -8,6 +8,7 @@
 #include "runtime/collective.h"
 #include "runtime/library.h"
 #include "runtime/message.h"
+#include "runtime/service.h"
 #include "runtime/world.h"
 
 #include <pthread.h>
@@ -47,6 +48,7 @@ int api_finalize(void)
     TRY(attributes_delete(&comm_world.object, &comm_world.attributes));
     library.call = "MPI_Finalize";
     TRY(api_barrier(&comm_world));
+    service_stop();
     fileio_finalize();
     library.phase = LIBRARY_FINALIZED;
     launcher_leave();

@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A request is one packet: the struct, its strips, and the data of a write. A reply is the struct
- * and the data of a read. A process has at most one request under way. An empty packet ends the
- * thread. */
+ * and the data of a read. A process has at most one request under way. */
 #include "fileio/server.h"
 
 #include "base/mem.h"
 #include "runtime/comm.h"
-#include "runtime/port.h"
+#include "runtime/service.h"
 
 #include <errno.h>
-#include <pthread.h>
-#include <signal.h>
 #include <string.h>
 
 struct request_body {
@@ -19,9 +16,9 @@ struct request_body {
 };
 
 _Static_assert(sizeof(struct request_body) <= PORT_BODY_BYTES_MAX, "a request fits in a packet");
+static_assert(SERVICE_FILES == 0, "port_send() gives a packet this tag");
 
-static pthread_t thread;
-static struct request_body *received; /* NULL while there is no thread */
+static struct request_body *received; /* NULL while no file is served */
 static char *outgoing;                /* room for the body of a write to another process */
 static bool is_in_own_access;         /* this process has kept the lock of its store */
 
@@ -43,31 +40,22 @@ static bool answer(struct packet *packet)
     return store_continues(&request, reply);
 }
 
-static void *serve(void *unused)
+/* The sender keeps the library's lock during an access, so it sends no other requests meanwhile. */
+static void serve(struct packet *packet)
 {
-    for (;;) {
-        struct packet packet;
-        port_receive(PORT_ANY, PORT_FILE_REQUESTS, &packet);
-        if (packet.left == 0)
-            return NULL;
-        store_lock();
-        while (answer(&packet))
-            port_receive(packet.process, PORT_FILE_REQUESTS, &packet);
-        store_unlock();
-    }
+    store_lock();
+    while (answer(packet))
+        port_receive(packet->process, PORT_SERVICE, packet);
+    store_unlock();
 }
 
-/* Returns 0 or an errno value. The program's signals never go to the thread. */
-static int start_thread(void)
+/* Returns 0 or an errno value. */
+static int start_serving(void)
 {
     received = mem_alloc(sizeof(*received));
     if (!received)
         return ENOMEM;
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int error = pthread_create(&thread, NULL, serve, NULL);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    const int error = service_hold(SERVICE_FILES, serve);
     if (error) {
         mem_free(received);
         received = NULL;
@@ -77,7 +65,7 @@ static int start_thread(void)
 
 struct store_reply server_open(const char *path, int amode, bool is_shared)
 {
-    struct store_reply reply = {.error = is_shared && !received ? start_thread() : 0};
+    struct store_reply reply = {.error = is_shared && !received ? start_serving() : 0};
     if (reply.error)
         return reply;
     store_lock();
@@ -112,7 +100,7 @@ struct store_reply server_call(int process, const struct store_request *request,
         memcpy(outgoing + body_bytes, data, (size_t)request->number);
         body_bytes += (size_t)request->number;
     }
-    port_send(process, PORT_FILE_REQUESTS, request, sizeof(*request), body, body_bytes);
+    port_send(process, PORT_SERVICE, request, sizeof(*request), body, body_bytes);
     struct packet packet;
     struct store_reply reply;
     port_receive(process, PORT_FILE_REPLIES, &packet);
@@ -124,10 +112,6 @@ struct store_reply server_call(int process, const struct store_request *request,
 
 void server_stop(void)
 {
-    if (received) {
-        port_send(comm_world.group->rank, PORT_FILE_REQUESTS, "", 0, "", 0);
-        pthread_join(thread, NULL);
-    }
     mem_free(received);
     mem_free(outgoing);
     received = NULL;

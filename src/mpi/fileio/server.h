@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Carries requests to the store of a process. A thread there serves those of other processes, so
- * that they need not wait for its program to call MPI. */
+/* Carries requests to the store of a process. Its service thread answers those of others. */
 #ifndef FILEIO_SERVER_H
 #define FILEIO_SERVER_H
 
 #include "fileio/store.h"
 
-/* Opens a file in this process's store, and starts the thread if the file |is_shared|. */
+/* Opens a file in this process's store, and holds the service thread if the file |is_shared|. */
 struct store_reply server_open(const char *path, int amode, bool is_shared);
 /* As store_execute(), in the store of |process|. The caller must have the library's lock. */
 struct store_reply server_call(int process, const struct store_request *request,
                                const struct strip *strips, void *data);
-/* Ends the thread, if there is one. */
+/* Frees the buffers. The service thread must have ended. */
 void server_stop(void);
 
 #endif

@@ -13,15 +13,15 @@
 
 static const _Atomic uint32_t no_version;
 static struct open_record *record;
-static int clock_tag;
+static struct order_lane messages = {.channel = PORT_MESSAGES};
 
 struct order order = {.version = &no_version};
 
 void order_open(int tag)
 {
     const char *path = getenv(OPEN_RECORD_VARIABLE), *preloaded = getenv("LD_PRELOAD");
-    clock_tag = tag;
-    order.told = world_calloc((size_t)world.size, sizeof(*order.told));
+    messages.tag = tag;
+    order.told = messages.told = world_calloc((size_t)world.size, sizeof(*order.told));
     record = path ? record_file_map(path) : NULL;
     if (!record)
         return;
@@ -30,16 +30,30 @@ void order_open(int tag)
         record->has_gap = true;
 }
 
-COLD void order_send(int process)
+static COLD void send_clock(struct order_lane *lane, int process)
 {
-    static uint32_t clock[OPEN_RECORD_SITES_MAX];
-    order.told[process] = record->version;
+    lane->told[process] = record->version;
     if (port_computer(process) == port_computer(world.rank))
         return;
     for (uint32_t site = 0; site < record->site_count; site++)
-        clock[site] = record->clock[site];
-    port_send_marked(process, PORT_MESSAGES, clock_tag, 0, clock,
-                     record->site_count * sizeof(*clock));
+        lane->clock[site] = record->clock[site];
+    port_send_marked(process, lane->channel, lane->tag, 0, lane->clock,
+                     record->site_count * sizeof(*lane->clock));
+}
+
+COLD void order_send(int process)
+{
+    send_clock(&messages, process);
+}
+
+void order_tell_on(struct order_lane *lane, int process)
+{
+    if (!record)
+        return;
+    if (!lane->told)
+        lane->told = world_calloc((size_t)world.size, sizeof(*lane->told));
+    if (lane->told[process] != record->version)
+        send_clock(lane, process);
 }
 
 COLD void order_input(struct packet *packet)

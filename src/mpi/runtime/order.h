@@ -6,14 +6,23 @@
 #ifndef RUNTIME_ORDER_H
 #define RUNTIME_ORDER_H
 
+#include "base/open_record.h"
+#include "runtime/port.h"
+
 #include <stdatomic.h>
 #include <stdint.h>
-
-struct packet;
 
 struct order {
     const _Atomic uint32_t *version; /* of the clock; a constant 0 without a record */
     uint32_t *told;                  /* by process: the version that it has */
+};
+
+/* Another way for the clock, which one thread uses at a time. Only the first two members are set. */
+struct order_lane {
+    enum port_channel channel;
+    int tag;
+    uint32_t *told;
+    uint32_t clock[OPEN_RECORD_SITES_MAX];
 };
 
 extern struct order order;
@@ -21,7 +30,10 @@ extern struct order order;
 /* The clock will travel on PORT_MESSAGES with this |tag|. */
 void order_open(int tag);
 void order_send(int process);
+/* Any thread may call it. */
 void order_input(struct packet *packet);
+/* As order_tell(), for a packet on |lane|. */
+void order_tell_on(struct order_lane *lane, int process);
 
 /* Call it before each packet of PORT_MESSAGES that may leave this computer. */
 static inline void order_tell(int process)

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum port_channel { PORT_MESSAGES, PORT_FILE_REQUESTS, PORT_FILE_REPLIES };
+enum port_channel { PORT_MESSAGES, PORT_SERVICE, PORT_FILE_REPLIES };
 enum { PORT_ANY = -1, PORT_HEAD_BYTES_MAX = 128, PORT_BODY_BYTES_MAX = 16 << 20 };
 
 /* Call it first, after launcher_join(). */
