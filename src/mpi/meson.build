@@ -11,7 +11,7 @@ mpi_inc = [include_directories('.', 'interface', '../common', '../transport', '.
 mpi_staged = {}
 
 foreach layer : ['interface', 'object', 'datatype', 'matching', 'schedule', 'runtime', 'fileio',
-                 'calls', 'abi']
+                 'window', 'calls', 'abi']
   subdir(layer)
 endforeach
 
@@ -33,7 +33,7 @@ fortran_entries_lib = static_library('fortran_entries', fortran_entries, mpi_h, 
 # handles. It has a DT_RPATH, so that no search path can lead it to the libpvm3 of PVM 3.4.
 mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:$ORIGIN/../..'}
 libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio_sources,
-  mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
+  mpi_window_sources, mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
   objects: fortran_entries_lib.extract_all_objects(recursive: false),
   include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
   c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',

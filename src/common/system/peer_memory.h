@@ -6,9 +6,14 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Copies |bytes| from the address |from| of the process |pid|. Returns false if it could not copy
  * all of them. */
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes);
+/* Opens the file that the process |pid| has open as |fd|, for reading and writing. In another
+ * namespace |pid| is another process, so the file must have this |device| and |inode|. Returns -1
+ * and sets errno on failure. */
+int peer_memory_open_file(int pid, int fd, uint64_t device, uint64_t inode);
 
 #endif

@@ -13,6 +13,8 @@ struct pvmi_ranks {
     bool is_launched; /* else the program runs alone, perhaps as the child of a rank */
     /* Begins each commit. It returns only if no operation of MPI spans the commit. */
     void (*check_commit)(void);
+    /* Follows each call that restores a part of the state after a restart, in every start. */
+    void (*note_listing)(void);
     /* Ends all ranks, and does not return. */
     void (*fail)(const char *cause);
 };

@@ -315,6 +315,8 @@ static int set_list(void (*list)(void *argument), void *argument)
     if (status < 0)
         stop_member(explain_error(status, "a member %s", why));
     regions->is_open = false;
+    if (ranks)
+        ranks->note_listing();
     return 0;
 }
 
@@ -359,6 +361,8 @@ static int keep_region(void *data, int count, int type)
     if (*why)
         port_warn(NULL, why);
     restart_check_kept(&team.check, regions);
+    if (ranks && regions->is_setting_up)
+        ranks->note_listing();
     return status;
 }
 

@@ -54,6 +54,9 @@ static void handle_in_c(const struct errhandler *handler, struct object *culprit
     if (handler->serves == OBJECT_COMM) {
         MPI_Comm comm = handle_of(culprit, MPI_COMM_NULL);
         ((MPI_Comm_errhandler_function *)handler->function)(&comm, &code, library.call, NULL);
+    } else if (handler->serves == OBJECT_WIN) {
+        MPI_Win win = handle_of(culprit, MPI_WIN_NULL);
+        ((MPI_Win_errhandler_function *)handler->function)(&win, &code, library.call, NULL);
     } else {
         MPI_File file = handle_of(culprit, MPI_FILE_NULL);
         ((MPI_File_errhandler_function *)handler->function)(&file, &code, library.call, NULL);
@@ -88,6 +91,11 @@ int api_file_create_errhandler(MPI_File_errhandler_function *function, struct er
     return create_handler(OBJECT_FILE, true, (procedure *)function, handler);
 }
 
+int api_win_create_errhandler(MPI_Win_errhandler_function *function, struct errhandler **handler)
+{
+    return create_handler(OBJECT_WIN, true, (procedure *)function, handler);
+}
+
 int api_fortran_comm_create_errhandler(procedure *function, struct errhandler **handler)
 {
     return create_handler(OBJECT_COMM, false, function, handler);
@@ -96,6 +104,11 @@ int api_fortran_comm_create_errhandler(procedure *function, struct errhandler **
 int api_fortran_file_create_errhandler(procedure *function, struct errhandler **handler)
 {
     return create_handler(OBJECT_FILE, false, function, handler);
+}
+
+int api_fortran_win_create_errhandler(procedure *function, struct errhandler **handler)
+{
+    return create_handler(OBJECT_WIN, false, function, handler);
 }
 
 int api_comm_call_errhandler(struct comm *comm, int code)
@@ -109,6 +122,13 @@ int api_file_call_errhandler(struct file *file, int code)
 {
     error_describe("the program has raised this error");
     entry_fail(code, "MPI_File_call_errhandler", OBJECT_FILE, file);
+    return MPI_SUCCESS;
+}
+
+int api_win_call_errhandler(struct win *win, int code)
+{
+    error_describe("the program has raised this error");
+    entry_fail(code, "MPI_Win_call_errhandler", OBJECT_WIN, win);
     return MPI_SUCCESS;
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/error.h"
 #include "runtime/error_codes.h"
 #include "runtime/world.h"
+#include "window/win.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,14 +59,18 @@ static struct errhandler *handler_of(enum object_kind kind, void *culprit)
 {
     if (library.phase != LIBRARY_RUNNING)
         return &errors_are_fatal;
+    if (kind == OBJECT_WIN)
+        return ((struct win *)culprit)->errhandler;
     return kind == OBJECT_FILE ? *file_errhandler(culprit) : ((struct comm *)culprit)->errhandler;
 }
 
 static void invoke_handler(int code, const char *call, enum object_kind kind, void *culprit)
 {
     const char *description = error_take_description();
-    if (kind == OBJECT_COMM && !culprit)
+    if (kind != OBJECT_FILE && !culprit) {
+        kind = OBJECT_COMM;
         culprit = &comm_world;
+    }
     struct errhandler *handler = handler_of(kind, culprit);
     if (handler == &errors_are_fatal)
         end_run(code, call, description);

@@ -78,16 +78,4 @@ CONVERSIONS(Message, MPI_Message, MESSAGE);
 CONVERSIONS(Op, MPI_Op, OP);
 CONVERSIONS(Request, MPI_Request, REQUEST);
 CONVERSIONS(Type, MPI_Datatype, DATATYPE);
-
-/* The only window is the null handle. */
-MPI_Fint PMPI_Win_c2f(MPI_Win handle)
-{
-    return handle == MPI_WIN_NULL ? 0 : -1;
-}
-PROFILED(Win_c2f);
-
-MPI_Win PMPI_Win_f2c(MPI_Fint handle)
-{
-    return handle == 0 ? MPI_WIN_NULL : NULL;
-}
-PROFILED(Win_f2c);
+CONVERSIONS(Win, MPI_Win, WIN);

@@ -31,6 +31,9 @@ static int drop_in_c(const struct keyval *key, struct object *owner, struct valu
     if (owner->kind == OBJECT_COMM)
         return ((MPI_Comm_delete_attr_function *)key->delete_function)(handle, key->number,
                                                                        value_in_c(value), state);
+    if (owner->kind == OBJECT_WIN)
+        return ((MPI_Win_delete_attr_function *)key->delete_function)(handle, key->number,
+                                                                      value_in_c(value), state);
     return ((MPI_Type_delete_attr_function *)key->delete_function)(handle, key->number,
                                                                    value_in_c(value), state);
 }
@@ -99,6 +102,14 @@ int api_type_create_keyval(MPI_Type_copy_attr_function *copy, MPI_Type_delete_at
                   (struct value){.form = VALUE_POINTER, .pointer = state});
 }
 
+/* No call duplicates a window, so |copy| never runs. */
+int api_win_create_keyval(MPI_Win_copy_attr_function *copy, MPI_Win_delete_attr_function *drop,
+                          int *keyval, void *state)
+{
+    return create(OBJECT_WIN, (procedure *)copy, (procedure *)drop, keyval,
+                  (struct value){.form = VALUE_POINTER, .pointer = state});
+}
+
 int api_fortran_comm_create_keyval(procedure *copy, procedure *drop, int *keyval, MPI_Aint state)
 {
     return create(OBJECT_COMM, copy, drop, keyval,
@@ -108,6 +119,12 @@ int api_fortran_comm_create_keyval(procedure *copy, procedure *drop, int *keyval
 int api_fortran_type_create_keyval(procedure *copy, procedure *drop, int *keyval, MPI_Aint state)
 {
     return create(OBJECT_DATATYPE, copy, drop, keyval,
+                  (struct value){.form = VALUE_ADDRESS, .address = state});
+}
+
+int api_fortran_win_create_keyval(procedure *copy, procedure *drop, int *keyval, MPI_Aint state)
+{
+    return create(OBJECT_WIN, copy, drop, keyval,
                   (struct value){.form = VALUE_ADDRESS, .address = state});
 }
 

@@ -8,9 +8,10 @@
 #include "runtime/error_codes.h"
 #include "runtime/message.h"
 #include "runtime/world.h"
+#include "window/win.h"
 
 /* Every communicator has the predefined attributes. Returns NULL for another key. */
-static struct value *predefined(int keyval)
+static struct value *predefined_of_comm(int keyval)
 {
     static struct value values[MPI_UNIVERSE_SIZE + 1];
     const int numbers[] = {[MPI_TAG_UB] = MESSAGE_TAG_MAX,  [MPI_HOST] = MPI_PROC_NULL,
@@ -23,11 +24,18 @@ static struct value *predefined(int keyval)
     return &values[keyval];
 }
 
+static struct value *predefined(struct object *owner, int keyval)
+{
+    if (owner->kind == OBJECT_WIN && keyval >= MPI_WIN_BASE && keyval <= MPI_WIN_MODEL)
+        return &((struct win *)owner)->predefined[keyval - MPI_WIN_BASE];
+    return owner->kind == OBJECT_COMM ? predefined_of_comm(keyval) : NULL;
+}
+
 /* Stores the value in the |form| that the caller's language asks for. */
 static int get(struct object *owner, struct attributes *list, int keyval, enum value_form form,
                void *result, int *flag)
 {
-    struct value *value = owner->kind == OBJECT_COMM ? predefined(keyval) : NULL;
+    struct value *value = predefined(owner, keyval);
     const int error = value ? MPI_SUCCESS : attributes_get(owner, list, keyval, &value);
     *flag = value != NULL;
     if (!value)
@@ -122,4 +130,36 @@ int api_fortran_type_get_attr(struct datatype *type, int keyval, MPI_Aint *value
 int api_type_delete_attr(struct datatype *type, int keyval)
 {
     return attributes_remove(&type->object, &type->attributes, keyval);
+}
+
+int api_win_free_keyval(int *keyval)
+{
+    return free_keyval(OBJECT_WIN, keyval);
+}
+
+int api_win_set_attr(struct win *win, int keyval, void *value)
+{
+    return attributes_set(&win->object, &win->attributes, keyval,
+                          (struct value){.form = VALUE_POINTER, .pointer = value});
+}
+
+int api_fortran_win_set_attr(struct win *win, int keyval, MPI_Aint value)
+{
+    return attributes_set(&win->object, &win->attributes, keyval,
+                          (struct value){.form = VALUE_ADDRESS, .address = value});
+}
+
+int api_win_get_attr(struct win *win, int keyval, void *value, int *flag)
+{
+    return get(&win->object, win->attributes, keyval, VALUE_POINTER, value, flag);
+}
+
+int api_fortran_win_get_attr(struct win *win, int keyval, MPI_Aint *value, int *flag)
+{
+    return get(&win->object, win->attributes, keyval, VALUE_ADDRESS, value, flag);
+}
+
+int api_win_delete_attr(struct win *win, int keyval)
+{
+    return attributes_remove(&win->object, &win->attributes, keyval);
 }

@@ -4,6 +4,7 @@
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "calls/blocks.h"
+#include "calls/commits.h"
 #include "runtime/collective.h"
 
 int api_ibarrier(struct comm *comm, struct request **request)
@@ -17,6 +18,8 @@ int api_ibarrier(struct comm *comm, struct request **request)
 
 int api_barrier(struct comm *comm)
 {
+    if (UNLIKELY(requests_are_listed))
+        commits_note_barrier(comm);
     return api_ibarrier(comm, NULL);
 }
 

@@ -4,6 +4,7 @@
  * how fast a message travels. */
 #include "calls/commits.h"
 
+#include "base/each.h"
 #include "calls/api.h"
 #include "datatype/op.h"
 #include "libgpvm/ranks.h"
@@ -11,6 +12,7 @@
 #include "runtime/progress.h"
 #include "runtime/request.h"
 #include "runtime/world.h"
+#include "window/origin.h"
 
 #include <poll.h>
 #include <pthread.h>
@@ -53,12 +55,28 @@ static void check_requests(void)
         if (request->posting.kind == REQUEST_FINISHED)
             world_fail("a nonblocking file operation is unfinished. Wait for its request before "
                        "the commit.");
+        if (request->posting.kind == REQUEST_ONE_SIDED)
+            world_fail("a one-sided call is unfinished. Wait for its request before the commit.");
         if (has_message(request))
             refuse_message(&request->transfer.entry.envelope,
                            "has an unfinished receive. Wait for its request before the commit.");
     }
     if (commits_split_accesses > 0)
         world_fail("a split collective file operation is unfinished. End it before the commit.");
+}
+
+/* The set-up of a restart can open a fence or MPI_Win_lock_all() again, but no epoch that depends
+ * on another rank's turn. */
+static void complete_windows(void)
+{
+    MAP_EACH(struct win, win, &wins) {
+        if (win->lock_count > 0)
+            world_fail("a window is locked. Call MPI_Win_unlock() before the commit.");
+        if (win->is_started || win->is_posted)
+            world_fail("an epoch of MPI_Win_start() or MPI_Win_post() is open. End it before the "
+                       "commit.");
+        origin_flush_all(win);
+    }
 }
 
 /* Only its receiver can name the message, which may still be on its way. */
@@ -85,11 +103,37 @@ static void check_commit(void)
     if (!pthread_equal(pthread_self(), init_thread))
         world_fail("this thread has not initialised MPI. Commit in the thread that has.");
     check_requests();
+    complete_windows();
     int64_t own = messages_balance(), all = 0;
     api_allreduce(&own, &all, 1, &datatype_predefined[DATATYPE_INT64_T], op_sum(), own_comm);
     if (all != 0)
         refuse_unreceived();
     library_unlock();
+}
+
+static void note_listing(void)
+{
+    library_lock();
+    MAP_EACH(struct win, win, &wins)
+        win->may_be_restored = own_comm && win_size(win) > 1;
+    library_unlock();
+}
+
+void commits_note_barrier(struct comm *comm)
+{
+    MAP_EACH(struct win, win, &wins) {
+        if (!win->may_be_restored)
+            continue;
+        win->may_be_restored = false;
+        ARRAY_EACH(member, win->comm->group->members, win_size(win))
+            win->may_be_restored |= group_rank_of(comm->group, *member) == MPI_UNDEFINED;
+    }
+}
+
+void commits_refuse_early_access(void)
+{
+    world_fail("after a restart, pvm_state() or pvm_keep() in the target could undo this access. "
+               "Call MPI_Barrier() or MPI_Win_fence() in all ranks after listing the state.");
 }
 
 static void fail_run(const char *cause)
@@ -99,7 +143,8 @@ static void fail_run(const char *cause)
 
 void commits_open(void)
 {
-    static struct pvmi_ranks ranks = {.check_commit = check_commit, .fail = fail_run};
+    static struct pvmi_ranks ranks = {
+        .check_commit = check_commit, .note_listing = note_listing, .fail = fail_run};
     ranks.size = world.size;
     ranks.is_launched = world.ranks[world.rank].tid != 0;
     if (!pvmi_team_of_ranks || !pvmi_team_of_ranks(&ranks))

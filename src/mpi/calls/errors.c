@@ -7,6 +7,7 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 #include "runtime/error_codes.h"
+#include "window/win.h"
 
 static int set_handler(struct errhandler **place, enum object_kind kind, struct errhandler *handler)
 {
@@ -28,6 +29,11 @@ int api_file_set_errhandler(struct file *file, struct errhandler *handler)
     return set_handler(file_errhandler(file), OBJECT_FILE, handler);
 }
 
+int api_win_set_errhandler(struct win *win, struct errhandler *handler)
+{
+    return set_handler(&win->errhandler, OBJECT_WIN, handler);
+}
+
 int api_comm_get_errhandler(struct comm *comm, struct errhandler **handler)
 {
     *handler = comm->errhandler;
@@ -38,6 +44,13 @@ int api_comm_get_errhandler(struct comm *comm, struct errhandler **handler)
 int api_file_get_errhandler(struct file *file, struct errhandler **handler)
 {
     *handler = *file_errhandler(file);
+    errhandler_hold(*handler);
+    return MPI_SUCCESS;
+}
+
+int api_win_get_errhandler(struct win *win, struct errhandler **handler)
+{
+    *handler = win->errhandler;
     errhandler_hold(*handler);
     return MPI_SUCCESS;
 }

@@ -44,6 +44,7 @@ static int outcome_of(const struct request *request, MPI_Status *status)
         return collective_outcome(&request->transfer);
     case REQUEST_GENERALIZED:
         return query_generalized(request, status);
+    case REQUEST_ONE_SIDED:
     case REQUEST_FINISHED:
         status_set(status, MPI_ANY_SOURCE, MPI_ANY_TAG, request->transfer.length);
         return MPI_SUCCESS;
@@ -249,7 +250,7 @@ int api_cancel(struct request **slot)
         return request->hooks->cancel(request->hooks, request->is_complete);
     if (request->posting.kind == REQUEST_COLLECTIVE)
         return FAIL(MPI_ERR_REQUEST, "a collective call cannot be cancelled");
-    if (!is_pending(request))
+    if (!is_pending(request) || request->posting.kind == REQUEST_ONE_SIDED)
         return MPI_SUCCESS;
     if (request->posting.kind == REQUEST_RECEIVE)
         message_cancel_receive(&request->transfer);

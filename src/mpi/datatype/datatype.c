@@ -132,6 +132,18 @@ void datatype_unpack(const struct datatype *type, void *items, size_t offset, co
         bulk_copy(address_at(items, type->true_lb + (ptrdiff_t)offset), from, bytes);
 }
 
+void places_pack(const struct places *places, void *to)
+{
+    pack_pattern(&(struct cursor){places->base, to},
+                 &(struct pattern){places->strips, places->count, 1, 0, 0});
+}
+
+void places_unpack(const struct places *places, const void *from)
+{
+    unpack_pattern(&(struct cursor){places->base, (char *)from},
+                   &(struct pattern){places->strips, places->count, 1, 0, 0});
+}
+
 static NOINLINE void relay(const struct datatype *to_type, void *to,
                            const struct datatype *from_type, const void *from, size_t bytes)
 {

@@ -102,4 +102,14 @@ void datatype_unpack(const struct datatype *type, void *items, size_t offset, co
 void datatype_copy(const struct datatype *to_type, void *to, const struct datatype *from_type,
                    const void *from, size_t bytes);
 
+/* The memory of a stream of |bytes|, where no datatype is at hand. */
+struct places {
+    void *base;
+    const struct strip *strips;
+    size_t count, bytes;
+};
+
+void places_pack(const struct places *places, void *to);
+void places_unpack(const struct places *places, const void *from);
+
 #endif

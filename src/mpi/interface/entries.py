@@ -65,8 +65,8 @@ class Entry:
             self.results.append(f"{handle} = {self.to_handle(p.type, p.name + '_')};")
         if p.is_input:
             assignment = f"{p.name}_ = {self.to_object(p.type, handle)}"
-            # The communicator or file is needed also if an earlier argument is invalid.
-            if p.type in ("Comm", "File") and not p.is_output:
+            # The owner of the error handler is needed also if an earlier argument is invalid.
+            if p.type in ("Comm", "File", "Win") and not p.is_output:
                 self.locals.append(assignment + ";")
                 assignment = p.name + "_"
             if not p.is_optional:
@@ -109,6 +109,8 @@ class Entry:
         for p in self.call.parameters:
             if p.type == "File":
                 return f"OBJECT_FILE, {p.name}_"
+            if p.type == "Win" and p.is_input:
+                return f"OBJECT_WIN, {p.name}_"
         if self.call.name == "File_delete":
             return "OBJECT_FILE, NULL"
         for p in self.call.parameters:

@@ -128,7 +128,7 @@ def type_hash(name: str) -> int:
 
 
 def type_objects(owner: str, kind: str) -> Iterator[str]:
-    """What a polymorphic variable needs to hold a value of the type."""
+    """The objects with which a polymorphic variable holds a value of the type."""
     prefix, name = f"__{owner}_MOD___", f"{owner}_Mpi_{kind.lower()}"
     type_, copy = ("MPI_Status", "copy_status") if kind == "Status" else ("MPI_Fint", "copy_handle")
     yield f"EXPORTED {type_} {prefix}def_init_{name};"

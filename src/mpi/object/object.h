@@ -15,6 +15,7 @@ enum object_kind {
     OBJECT_MESSAGE,
     OBJECT_OP,
     OBJECT_REQUEST,
+    OBJECT_WIN,
     OBJECT_KINDS
 };
 

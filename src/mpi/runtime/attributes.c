@@ -84,8 +84,9 @@ static struct keyval *keyval_find(enum object_kind kind, int number)
         key = keys.slots[number - FIRST_KEYVAL];
     if (key && key->kind == kind)
         return key;
-    error_describe("%d is not a key that the program has created for %s", number,
-                   kind == OBJECT_COMM ? "communicators" : "datatypes");
+    static const char *const owners[OBJECT_KINDS] = {
+        [OBJECT_COMM] = "communicators", [OBJECT_DATATYPE] = "datatypes", [OBJECT_WIN] = "windows"};
+    error_describe("%d is not a key that the program has created for %s", number, owners[kind]);
     return NULL;
 }
 

@@ -20,8 +20,8 @@ enum packet_kind {
     PACKET_DATA,   /* the next bytes of the oldest grant */
     PACKET_CREDIT, /* its mark is the amount */
     PACKET_RECALL, /* has the address of an offered send that is to be cancelled */
-    PACKET_WAKE,
-    PACKET_ORDER /* runtime/order.h */
+    PACKET_REPLY,  /* of a service thread; an empty one only ends a wait */
+    PACKET_ORDER   /* runtime/order.h */
 };
 
 enum {
@@ -57,6 +57,7 @@ static struct match_queue posted = MATCH_QUEUE_INIT(posted, true);
 static struct match_queue unexpected = MATCH_QUEUE_INIT(unexpected, false);
 static struct peer *peers;
 static struct offer own_proof;
+static void (*take_reply)(struct packet *reply);
 static char packed[DATA_BYTES];
 /* For messages_balance(): the credit that has returned less that which this process has returned,
  * and its offers less those that it has accepted. */
@@ -538,12 +539,26 @@ void messages_input(struct packet *packet)
     case PACKET_ORDER:
         order_input(packet);
         break;
-    case PACKET_WAKE:
+    case PACKET_REPLY:
+        if (packet->left > 0)
+            take_reply(packet);
         break;
     }
 }
 
 void messages_wake(void)
 {
-    send_packet(world.rank, PACKET_WAKE, 0, NULL, 0);
+    send_packet(world.rank, PACKET_REPLY, 0, NULL, 0);
+}
+
+void messages_reply(int process, const void *bytes, size_t length)
+{
+    static struct order_lane replies = {.channel = PORT_MESSAGES, .tag = PACKET_ORDER};
+    order_tell_on(&replies, process);
+    port_send_marked(process, PORT_MESSAGES, PACKET_REPLY, 0, bytes, length);
+}
+
+void messages_on_reply(void (*take)(struct packet *reply))
+{
+    take_reply = take;
 }

@@ -112,4 +112,10 @@ void messages_aim(int process, struct pvmi_packet_wait *wait);
 /* Sends this process a packet without effect, which ends another thread's wait. */
 void messages_wake(void);
 
+/* Sends a reply of the service thread, which alone calls it. It travels among the messages, so a
+ * call that waits for it also moves those. |length| is not 0. */
+void messages_reply(int process, const void *bytes, size_t length);
+/* |take| gets each such reply, and reads it to its end. */
+void messages_on_reply(void (*take)(struct packet *reply));
+
 #endif

@@ -8,9 +8,11 @@
 #include "runtime/world.h"
 
 #include <sched.h>
+#include <time.h>
 
 /* A rank that seems to have a processor of its own yields only now and then. */
 enum { POLLS_PER_YIELD = 256 };
+enum { NAP_NS = 100000 };
 
 static struct list chores = {&chores, &chores};
 static bool is_listening; /* a thread waits at the port */
@@ -123,6 +125,18 @@ void progress_relax(void)
     }
     const struct library_pause pause = library_pause();
     sched_yield();
+    library_resume(pause);
+}
+
+void progress_nap(void)
+{
+    const struct timespec nap = {.tv_nsec = NAP_NS};
+    if (!library.has_lock) {
+        nanosleep(&nap, nullptr);
+        return;
+    }
+    const struct library_pause pause = library_pause();
+    nanosleep(&nap, nullptr);
     library_resume(pause);
 }
 

@@ -28,6 +28,8 @@ void progress_finish(struct transfer *transfer);
 void progress_poll(void);
 /* Follows a poll that has not brought what the program asks for, and lets other ranks run. */
 void progress_relax(void);
+/* The same after many such polls. It sleeps briefly. */
+void progress_nap(void);
 /* Follows a change that no packet has caused, and for which another thread may be waiting. */
 void progress_announce(void);
 

@@ -170,6 +170,25 @@ contains
     call MPI_Get_count(status, MPI_INTEGER, count, ierr)
     EXPECT(count == 9 .and. deleted == 9)
   end subroutine
+
+  subroutine check_windows()
+    integer :: win, key
+    integer, volatile :: cells(2)
+    integer(MPI_ADDRESS_KIND) :: base, address, second = 1
+    logical :: flag
+    cells = -1
+    call MPI_Win_create(cells, 8 * second, 4, MPI_INFO_NULL, MPI_COMM_WORLD, win, ierr)
+    call MPI_Win_fence(0, win, ierr)
+    call MPI_Put(rank, 1, MPI_INTEGER, modulo(rank + 1, ranks), second, 1, MPI_INTEGER, win, ierr)
+    call MPI_Win_fence(0, win, ierr)
+    call MPI_Win_get_attr(win, MPI_WIN_BASE, base, flag, ierr)
+    call MPI_Get_address(cells, address, ierr)
+    EXPECT(flag .and. base == address .and. all(cells == [-1, modulo(rank - 1, ranks)]))
+    call MPI_Win_create_keyval(MPI_WIN_DUP_FN, note_deletion, key, LARGE, ierr)
+    call MPI_Win_set_attr(win, key, 3 * LARGE, ierr)
+    call MPI_Win_free(win, ierr)
+    EXPECT(win == MPI_WIN_NULL .and. deleted == 3 * LARGE)
+  end subroutine
 end module
 
 program bindings
@@ -184,6 +203,7 @@ program bindings
   call check_strings()
   call check_callbacks()
   call check_generalized()
+  call check_windows()
 #ifdef WITH_MODULE
   call MPI_Sizeof([(1d0, 2d0)], size, ierr)
   EXPECT(size == 16)

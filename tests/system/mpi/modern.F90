@@ -113,6 +113,24 @@ contains
     call MPI_Free_mem(cells)
     EXPECT(size == 8 .and. MPI_Wtime() >= 0)
   end subroutine
+
+  subroutine check_windows()
+    type(MPI_Win) :: win
+    type(c_ptr) :: address
+    integer, pointer, asynchronous :: cell
+    integer(MPI_ADDRESS_KIND) :: size
+    logical :: flag
+    call MPI_Win_allocate(4_MPI_ADDRESS_KIND, 4, MPI_INFO_NULL, MPI_COMM_WORLD, address, win)
+    call c_f_pointer(address, cell)
+    cell = 0
+    call MPI_Win_fence(0, win)
+    call MPI_Accumulate(2, 1, MPI_INTEGER, 0, 0_MPI_ADDRESS_KIND, 1, MPI_INTEGER, MPI_SUM, win)
+    call MPI_Win_fence(0, win)
+    call MPI_Win_get_attr(win, MPI_WIN_SIZE, size, flag)
+    EXPECT(flag .and. size == 4 .and. (rank > 0 .or. cell == 2 * ranks))
+    call MPI_Win_free(win)
+    EXPECT(win == MPI_WIN_NULL)
+  end subroutine
 end module
 
 program modern
@@ -124,6 +142,7 @@ program modern
   call check_messages()
   call check_callbacks()
   call check_types()
+  call check_windows()
   call MPI_Finalize()
   if (rank == 0) print '(a)', 'right'
 end program

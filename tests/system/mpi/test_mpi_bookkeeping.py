@@ -55,7 +55,7 @@ def test_the_calls_keep_their_books(built, part):
     ("early", 16, "MPI_Comm_rank", "before MPI_Init"),
     ("late", 16, "MPI_Barrier", "after MPI_Finalize"),
     ("null", 5, "MPI_Barrier", "(MPI_ERR_COMM): the argument 'comm' is null"),
-    ("window", 52, "MPI_Win_fence", "does not support one-sided communication"),
+    ("window", 53, "MPI_Win_fence", "(MPI_ERR_WIN): the argument 'win' is null"),
     ("join", 52, "MPI_Comm_join", "does not support dynamic processes"),
     ("tool", 52, "MPI_T_cvar_get_num", "does not support the tool interface"),
     ("session", 52, "MPI_Session_init", "does not support the calls of MPI 4"),

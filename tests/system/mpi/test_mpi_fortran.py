@@ -25,8 +25,8 @@ def test_a_program_built_with_open_mpi_passes_with_both(vm, ours):
     open_mpi_library(vm)
     copy_sources(vm, "bindings.F90")
     vm.sh(f"mpifort.openmpi -DWITH_MODULE {COMPILE}")
-    vm.sh("OMPI_MCA_ess_singleton_isolated=1 OMPI_MCA_pml=ob1 OMPI_MCA_btl=self ./bindings",
-          out="right\n")
+    vm.sh("OMPI_MCA_ess_singleton_isolated=1 OMPI_MCA_pml=ob1 OMPI_MCA_btl=self "
+          "OMPI_MCA_osc=pt2pt ./bindings", out="right\n")
     vm.sh("LD_BIND_NOW=1 pvm mpirun -n 3 --oversubscribe ./bindings", out="right\n", err="")
 
 

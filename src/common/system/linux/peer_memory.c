@@ -2,6 +2,10 @@
 /* Cross-memory attach. One call copies less than 2 GiB. */
 #include "system/peer_memory.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
@@ -15,4 +19,18 @@ bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
         done += (size_t)copied;
     }
     return true;
+}
+
+int peer_memory_open_file(int pid, int fd, uint64_t device, uint64_t inode)
+{
+    char path[64];
+    struct stat status;
+    snprintf(path, sizeof(path), "/proc/%d/fd/%d", pid, fd);
+    if (stat(path, &status) < 0)
+        return -1;
+    if (status.st_dev != device || status.st_ino != inode) {
+        errno = ESRCH;
+        return -1;
+    }
+    return open(path, O_RDWR | O_CLOEXEC);
 }

@@ -2,7 +2,15 @@
 /* POSIX has no way to read another process. */
 #include "system/peer_memory.h"
 
+#include <errno.h>
+
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
 {
     return false;
+}
+
+int peer_memory_open_file(int pid, int fd, uint64_t device, uint64_t inode)
+{
+    errno = ENOSYS;
+    return -1;
 }

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The calls that describe and name windows, and attach memory to them. Hints have no effect. */
+#include "calls/api.h"
+
+#include "base/str.h"
+#include "calls/arguments.h"
+#include "window/win.h"
+
+static int check_flavor(const struct win *win, int flavor, const char *creator)
+{
+    if (win->flavor != flavor)
+        return FAIL(MPI_ERR_RMA_FLAVOR, "it needs a window from %s()", creator);
+    return MPI_SUCCESS;
+}
+
+int api_win_shared_query(struct win *win, int rank, MPI_Aint *size, int *unit, void *baseptr)
+{
+    TRY(check_flavor(win, MPI_WIN_FLAVOR_SHARED, "MPI_Win_allocate_shared"));
+    if (rank == MPI_PROC_NULL) { /* stands for the first part that is not empty */
+        rank = 0;
+        while (rank < win_size(win) - 1 && win->parts[rank].bytes == 0)
+            rank++;
+    }
+    TRY(check_rank(rank, win_size(win)));
+    const struct part *part = &win->parts[rank];
+    *size = (MPI_Aint)part->bytes;
+    *unit = part->unit;
+    *(void **)baseptr = part->base;
+    return MPI_SUCCESS;
+}
+
+int api_win_attach(struct win *win, void *base, MPI_Aint size)
+{
+    TRY(check_flavor(win, MPI_WIN_FLAVOR_DYNAMIC, "MPI_Win_create_dynamic"));
+    if (size < 0)
+        return FAIL(MPI_ERR_SIZE, "the size %td is negative", size);
+    wins_lock();
+    const bool is_added = attached_add(&win->attached, (uintptr_t)base, (size_t)size);
+    wins_unlock();
+    return is_added ? MPI_SUCCESS
+                    : FAIL(MPI_ERR_RMA_ATTACH, "some of this memory is attached already");
+}
+
+int api_win_detach(struct win *win, const void *base)
+{
+    TRY(check_flavor(win, MPI_WIN_FLAVOR_DYNAMIC, "MPI_Win_create_dynamic"));
+    wins_lock();
+    const bool is_removed = attached_remove(&win->attached, (uintptr_t)base);
+    wins_unlock();
+    return is_removed ? MPI_SUCCESS : FAIL(MPI_ERR_BASE, "no memory was attached at this address");
+}
+
+int api_win_get_group(struct win *win, struct group **group)
+{
+    return api_comm_group(win->comm, group);
+}
+
+int api_win_set_info(struct win *win, struct info *info)
+{
+    return MPI_SUCCESS;
+}
+
+int api_win_get_info(struct win *win, struct info **info)
+{
+    return api_info_create(info);
+}
+
+int api_win_set_name(struct win *win, const char *name)
+{
+    str_copy(win->name, sizeof(win->name), name);
+    return MPI_SUCCESS;
+}
+
+int api_win_get_name(struct win *win, char *name, int *length)
+{
+    *length = (int)str_format(name, sizeof(win->name), "%s", win->name);
+    return MPI_SUCCESS;
+}

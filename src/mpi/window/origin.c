@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Cuts an access into pieces. Each has the strips of its part of the target's datatype, so the
+ * target needs no datatype, and a regular access takes a few bytes to describe. */
+#include "window/origin.h"
+
+#include "base/check.h"
+#include "base/each.h"
+#include "base/mem.h"
+#include "datatype/strips.h"
+#include "runtime/progress.h"
+#include "runtime/service.h"
+#include "runtime/world.h"
+
+#include <string.h>
+
+enum {
+    PIECE_BYTES = 256 * 1024,
+    AHEAD_BYTES_MAX = 8 << 20, /* of the requests that a target has not served */
+    REQUEST_WEIGHT_BYTES = 512,
+    POLLS_BEFORE_NAP = 4096
+};
+
+/* A reply that is to come. */
+struct awaited {
+    struct list link;
+    void *items;
+    struct datatype *type; /* NULL if it has no bytes */
+    size_t offset;
+    struct request *request; /* that it completes, or NULL */
+};
+
+/* Has the request that is being made, with its strips. Nothing waits while it is in use. */
+static struct scratch outgoing;
+
+/* ---- requests and replies ---- */
+
+static void send_request(struct win *win, int rank, struct win_request *request, size_t length)
+{
+    request->context = win->comm->contexts[rank];
+    request->rank = win->comm->group->rank;
+    service_send(win->comm->group->members[rank], SERVICE_WINDOWS, request, length);
+}
+
+static struct awaited *expect_reply(struct part *part)
+{
+    struct awaited *awaited = world_calloc(1, sizeof(*awaited));
+    list_push_back(&part->awaited, &awaited->link);
+    part->asked++;
+    part->is_unconfirmed = false;
+    return awaited;
+}
+
+static void ask(struct win *win, int rank, enum win_verb verb, bool is_exclusive)
+{
+    struct win_request request = {.verb = verb, .wants_reply = true, .is_exclusive = is_exclusive};
+    expect_reply(&win->parts[rank]);
+    send_request(win, rank, &request, sizeof(request));
+}
+
+static void take_results(const struct awaited *awaited, struct packet *packet)
+{
+    for (size_t offset = awaited->offset, length; packet->left > 0; offset += length) {
+        const void *bytes = port_peek(packet, &length);
+        datatype_unpack(awaited->type, awaited->items, offset, bytes, length);
+        port_skip(packet, length);
+    }
+}
+
+static void take_reply(struct packet *packet)
+{
+    struct win_reply reply;
+    port_read(packet, &reply, sizeof(reply));
+    struct win *win = map_get(&wins, (uint64_t)reply.context);
+    CHECK(win);
+    if (reply.reports_miss) {
+        win->missed_rank = reply.rank;
+        return;
+    }
+    struct part *part = &win->parts[reply.rank];
+    struct awaited *awaited = LIST_ENTRY(part->awaited.next, struct awaited, link);
+    take_results(awaited, packet);
+    part->answered++;
+    if (awaited->request)
+        request_complete(awaited->request);
+    datatype_release(awaited->type);
+    list_remove(&awaited->link);
+    mem_free(awaited);
+}
+
+/* If one part is far from this rank, then its own is far from another. */
+int origin_open(struct win *win)
+{
+    bool are_all_near = true;
+    ARRAY_EACH(part, win->parts, win_size(win))
+        are_all_near = are_all_near && part->control;
+    if (are_all_near)
+        return 0;
+    messages_on_reply(take_reply);
+    const int error = service_hold(SERVICE_WINDOWS, target_serve);
+    win->is_served = !error;
+    return error;
+}
+
+void origin_begin_flush(struct win *win, int rank)
+{
+    if (win->parts[rank].is_unconfirmed)
+        ask(win, rank, VERB_FLUSH, false);
+}
+
+void origin_await(struct win *win, int rank)
+{
+    const struct part *part = &win->parts[rank];
+    const struct envelope reply = {CONTEXT_COLLECTIVE, win->comm->group->members[rank], MATCH_ANY};
+    for (const uint64_t last = part->asked; part->answered < last;)
+        progress_wait(&reply);
+}
+
+void origin_flush_all(struct win *win)
+{
+    for (int rank = 0; rank < win_size(win); rank++)
+        origin_begin_flush(win, rank);
+    for (int rank = 0; rank < win_size(win); rank++)
+        origin_await(win, rank);
+    atomic_thread_fence(memory_order_seq_cst);
+}
+
+/* ---- accesses ---- */
+
+static struct win_request *outgoing_request(void)
+{
+    return (void *)outgoing.bytes;
+}
+
+static struct strip *outgoing_strips(void)
+{
+    return (void *)(outgoing_request() + 1);
+}
+
+static size_t head_bytes(size_t strip_count)
+{
+    return sizeof(struct win_request) + strip_count * sizeof(struct strip);
+}
+
+static void add_strip(struct strip strip, ptrdiff_t base)
+{
+    const size_t count = outgoing_request()->strip_count;
+    strip.at += base;
+    if (count > 0 && strip_extend(&outgoing_strips()[count - 1], &strip))
+        return;
+    scratch_reserve(&outgoing, head_bytes(count + 1));
+    outgoing_strips()[outgoing_request()->strip_count++] = strip;
+}
+
+static void add_pattern(void *context, const struct pattern *pattern)
+{
+    const ptrdiff_t base = *(const ptrdiff_t *)context + pattern->base;
+    for (size_t repeat = 0; repeat < pattern->repeats; repeat++)
+        for (size_t i = 0; i < pattern->count; i++)
+            add_strip(pattern->strips[i], base + (ptrdiff_t)repeat * pattern->step);
+}
+
+/* The bytes [offset, offset + bytes) of an access. */
+struct piece {
+    size_t offset, bytes;
+    size_t operand_bytes;
+};
+
+/* Elements beyond the operands are only fetched. */
+static struct piece next_piece(const struct access *access, size_t offset)
+{
+    if (access->verb == VERB_SWAP)
+        return (struct piece){.bytes = access->bytes, .operand_bytes = access->operand_bytes};
+    const bool has_operands = offset < access->operand_bytes;
+    const size_t end = has_operands ? access->operand_bytes : access->bytes;
+    const size_t bytes = MIN_OF(end - offset, PIECE_BYTES - PIECE_BYTES % access->element->size);
+    return (struct piece){offset, bytes, has_operands ? bytes : 0};
+}
+
+/* Writes the request with its strips, and returns its length. |room_bytes| follow it. */
+static size_t describe(const struct access *access, struct piece piece, size_t room_bytes)
+{
+    const bool combines = access->op && piece.operand_bytes > 0;
+    ptrdiff_t at = access->at;
+    scratch_reserve(&outgoing, head_bytes(1));
+    *outgoing_request() = (struct win_request){
+        .verb = access->verb,
+        .op = combines ? (enum op_index)(access->op - op_predefined) : OP_NO_OP,
+        .element = (enum datatype_index)(access->element - datatype_predefined),
+        .wants_reply = access->result_type != nullptr,
+        .bytes = piece.bytes};
+    strips_walk(access->target_type, piece.offset, piece.bytes, add_pattern, &at);
+    const size_t length = head_bytes(outgoing_request()->strip_count);
+    scratch_reserve(&outgoing, length + room_bytes);
+    return length;
+}
+
+static char *stream_of(const struct datatype *type, const void *items, size_t offset)
+{
+    return address_at(items, type->true_lb + (ptrdiff_t)offset);
+}
+
+/* Only puts and gets use the program's items in place, since the operands and the results of the
+ * other calls may be the same variable. */
+static void access_near(struct win *win, const struct access *access, struct piece piece)
+{
+    const size_t length = describe(access, piece, piece.operand_bytes + piece.bytes);
+    char *operands = outgoing.bytes + length, *room = operands + piece.operand_bytes;
+    char *results = access->result_type ? room : nullptr;
+    if (access->verb == VERB_PUT && access->operand_type->is_dense)
+        operands = stream_of(access->operand_type, access->operands, piece.offset);
+    else if (piece.operand_bytes > 0)
+        datatype_pack(access->operand_type, access->operands, piece.offset, operands,
+                      piece.operand_bytes);
+    if (results && access->verb == VERB_GET && access->result_type->is_dense)
+        results = stream_of(access->result_type, access->results, piece.offset);
+    if (!target_access(win, &win->parts[access->rank], outgoing_request(), outgoing_strips(),
+                       operands, results))
+        win->missed_rank = access->rank;
+    else if (results == room)
+        datatype_unpack(access->result_type, access->results, piece.offset, room, piece.bytes);
+}
+
+/* Returns the reply that is to come, or NULL. */
+static struct awaited *access_far(struct win *win, const struct access *access, struct piece piece)
+{
+    struct part *part = &win->parts[access->rank];
+    if (part->ahead_bytes > AHEAD_BYTES_MAX) {
+        part->ahead_bytes = 0;
+        origin_begin_flush(win, access->rank);
+        origin_await(win, access->rank);
+    }
+    const size_t length = describe(access, piece, piece.operand_bytes);
+    if (piece.operand_bytes > 0)
+        datatype_pack(access->operand_type, access->operands, piece.offset, outgoing.bytes + length,
+                      piece.operand_bytes);
+    send_request(win, access->rank, outgoing_request(), length + piece.operand_bytes);
+    part->ahead_bytes += REQUEST_WEIGHT_BYTES + length + piece.bytes;
+    part->is_unconfirmed = true;
+    if (!access->result_type)
+        return nullptr;
+    struct awaited *awaited = expect_reply(part);
+    awaited->items = access->results;
+    awaited->type = access->result_type;
+    awaited->offset = piece.offset;
+    object_hold(&awaited->type->object);
+    return awaited;
+}
+
+void origin_access(struct win *win, const struct access *access, struct request *request)
+{
+    struct awaited *last = nullptr;
+    for (size_t offset = 0; offset < access->bytes;) {
+        const struct piece piece = next_piece(access, offset);
+        if (win->parts[access->rank].control)
+            access_near(win, access, piece);
+        else
+            last = access_far(win, access, piece);
+        offset += piece.bytes;
+    }
+    if (last)
+        last->request = request;
+    else if (request)
+        request_complete(request);
+}
+
+/* ---- locks ---- */
+
+/* The holder may be waiting for a message of this rank, so the wait makes progress. */
+static void lock_near(struct control *control, bool is_exclusive)
+{
+    const uint64_t ticket = control_draw(control, is_exclusive);
+    for (uint64_t polls = 0; !control_is_turn(control, ticket, is_exclusive); polls++) {
+        progress_poll();
+        if (polls < POLLS_BEFORE_NAP)
+            progress_relax();
+        else
+            progress_nap();
+    }
+}
+
+void origin_lock(struct win *win, int rank, enum hold hold)
+{
+    struct part *part = &win->parts[rank];
+    if (hold != HOLD_UNCHECKED && part->control) {
+        lock_near(part->control, hold == HOLD_EXCLUSIVE);
+    } else if (hold != HOLD_UNCHECKED) {
+        ask(win, rank, VERB_LOCK, hold == HOLD_EXCLUSIVE);
+        origin_await(win, rank);
+    }
+    part->hold = hold;
+    atomic_thread_fence(memory_order_seq_cst);
+}
+
+void origin_begin_unlock(struct win *win, int rank)
+{
+    struct part *part = &win->parts[rank];
+    const enum hold hold = part->hold;
+    part->hold = HOLD_NONE;
+    atomic_thread_fence(memory_order_seq_cst);
+    if (hold == HOLD_UNCHECKED)
+        origin_begin_flush(win, rank);
+    else if (!part->control)
+        ask(win, rank, VERB_UNLOCK, hold == HOLD_EXCLUSIVE);
+    else if (control_release(part->control, hold == HOLD_EXCLUSIVE))
+        send_request(win, rank, &(struct win_request){.verb = VERB_RETRY},
+                     sizeof(struct win_request));
+}
