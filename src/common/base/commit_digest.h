@@ -4,7 +4,7 @@
  * words of the head, and for each region its words and the name of its type.
  *
  * In the named commit the member first has its image stored, and after the digest it waits to be
- * killed. A library from before PVM 4.4.0 does none of this. */
+ * killed. */
 #ifndef BASE_COMMIT_DIGEST_H
 #define BASE_COMMIT_DIGEST_H
 

@@ -239,7 +239,7 @@ char *overview_begin(struct overview *overview, const char *command, bool waits_
     HOST_TABLE_EACH(host)
         overview->was_asked[tid_host_number((uint32_t)host->hi_tid)] = true;
     const char *report = waits_for_all ? "" : inquire_quietly("versions", 0);
-    if (!*report) /* the first release lacks that topic */
+    if (!*report)
         report = inquire(command, "host", 0, 0, "");
     char *copy = report ? mem_strdup(report) : NULL;
     if (report && !copy)

@@ -85,12 +85,12 @@ static void test_sizes(void)
 
 static void test_words_of_a_demand(void)
 {
-    static const char released[] = "9 8 7 6 5 4 1 0 3 2";
+    static const char given[] = "9 8 7 6 5 4 1 0 3";
     struct demand_size size = {0};
     char words[DEMAND_WORDS_BYTES];
-    demand_size_read(&size, released);
+    demand_size_read(&size, given);
     OK(size.jobs == 9 && size.mib == 5 && size.test_tasks == 3, "fields keep their positions");
-    SAME_TEXT(demand_size_write(&size, words), released, "the writer has the order of the reader");
+    SAME_TEXT(demand_size_write(&size, words), given, "the writer has the order of the reader");
 }
 
 static void test_warnings(void)
