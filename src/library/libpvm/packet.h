@@ -27,6 +27,7 @@ struct pvmi_packet_wait {
     /* For `pvm why`. A number is -1 if there is none. */
     int rank, peer, tag;
     const char *call; /* a string constant, or NULL */
+    bool is_idle;     /* the thread only offers a service, so `pvm why` does not show it */
     /* The next packet of |memory_tid| with |memory_tag| may arrive in |memory|, unless NULL. */
     int memory_tid, memory_tag;
     void *memory;

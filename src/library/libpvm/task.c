@@ -340,7 +340,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
         return handled;
     if (want_flags.owes_receipts)
         return give_receipts();
-    if (want_flags.is_asked && report_want(want, deadline_ns) < 0)
+    if (want_flags.is_asked && !want->is_idle && report_want(want, deadline_ns) < 0)
         return PvmSysErr;
     const bool wants_write = !client_out_is_empty(routes.client);
     const uint64_t began = wait_now_ns();

@@ -14,9 +14,10 @@ static service_f *_Atomic servers[SERVICE_STOP] = {[SERVICE_ORDER] = order_input
 
 static void *run(void *unused)
 {
+    const struct pvmi_packet_wait idle = {.tid = -1, .tag = -1, .is_idle = true};
     for (;;) {
         struct packet request;
-        port_receive(PORT_ANY, PORT_SERVICE, &request);
+        port_take(PORT_ANY, PORT_SERVICE, &idle, &request);
         if (request.raw.tag == SERVICE_STOP)
             return nullptr;
         service_f *serve = servers[request.raw.tag];

@@ -95,6 +95,17 @@ def test_only_a_window_with_far_parts_has_a_thread(vm):
     vm.sh("pvm mpirun --oversubscribe -n 2 ./windows unpaid")
 
 
+def test_an_idle_service_thread_does_not_make_its_rank_seem_to_wait(vm):
+    build(vm)
+    vm.start()
+    run = vm.begin("exec pvm mpirun --oversubscribe -n 2 ./windows working")
+    wait = "is rank 0 and waits in MPI_Recv for rank 1, tag 5"
+    pvmtest.wait_until(lambda: wait in vm.sh("pvm why; true").out, "the wait of rank 0")
+    assert "for any rank" not in vm.sh("pvm why; true").out
+    vm.write("go", "")
+    vm.end(run)
+
+
 def test_errors_are_fatal_whatever_the_handler_of_the_communicator_is(vm):
     build(vm)
     vm.sh("./windows fatal", status=68,

@@ -7,6 +7,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <string.h>
+#include <unistd.h>
 
 #define WORLD MPI_COMM_WORLD
 enum { ROUNDS = 40, THREADS = 3 };
@@ -293,6 +294,17 @@ static void tested(void)
     MPI_Win_free(&win);
 }
 
+/* Rank 1 works until the file "go" exists, and rank 0 waits for it. */
+static void working(void)
+{
+    open_window(0, 1);
+    while (rank == 1 && access("go", F_OK) < 0)
+        usleep(10000);
+    MPI_Recv(NULL, 0, MPI_INT, rank == 0 ? 1 : MPI_PROC_NULL, 5, WORLD, MPI_STATUS_IGNORE);
+    MPI_Send(NULL, 0, MPI_INT, rank == 1 ? 0 : MPI_PROC_NULL, 5, WORLD);
+    MPI_Win_free(&win);
+}
+
 static void fatal(void)
 {
     MPI_Comm_set_errhandler(WORLD, MPI_ERRORS_RETURN);
@@ -330,11 +342,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"contend", contend},    {"passive", passive}, {"moving", moving},
-                 {"pairs", pairs},        {"shared", shared},   {"unpaid", unpaid},
-                 {"threads", threads},    {"errors", errors},   {"dynamic", dynamic},
-                 {"books", books},        {"tested", tested},   {"fatal", fatal},
-                 {"announced", announced}};
+    } cases[] = {{"contend", contend},     {"passive", passive}, {"moving", moving},
+                 {"pairs", pairs},         {"shared", shared},   {"unpaid", unpaid},
+                 {"threads", threads},     {"errors", errors},   {"dynamic", dynamic},
+                 {"books", books},         {"tested", tested},   {"fatal", fatal},
+                 {"announced", announced}, {"working", working}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided, done = 0;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);

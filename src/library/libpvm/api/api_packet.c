@@ -111,8 +111,10 @@ static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_pack
     routes.sent_bytes = MAX_OF(routes.sent_bytes, wait->copied_bytes);
     const struct packet_wait shown = {call_index(wait->call), packet_rank_field(wait->rank),
                                       packet_rank_field(wait->peer)};
-    const struct want want = {
-        .tid = wait->tid, .tag = wait->tag, .context = (int)packet_wait_encode(shown)};
+    const struct want want = {.tid = wait->tid,
+                              .tag = wait->tag,
+                              .is_idle = wait->is_idle,
+                              .context = (int)packet_wait_encode(shown)};
     while (status == 0 && (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
         status = take_queued(tid, context, packet);
     want_end();

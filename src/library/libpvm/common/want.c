@@ -43,7 +43,7 @@ void want_ask(uint32_t question)
 void want_note(struct client *client, const struct want *want, int64_t deadline_ns)
 {
     struct noted *noted = mine();
-    if (noted->since_ns)
+    if (noted->since_ns || want->is_idle)
         return;
     *noted = (struct noted){.since_ns = task_now_ns() - (int64_t)(want->waited_s * 1e9),
                             .deadline_ns = want->waited_s > 0 ? TASK_FOREVER : deadline_ns,

@@ -16,10 +16,11 @@
 
 /* The object of a wait: a message, an answer, or something else. */
 struct want {
-    int tid; /* the sender; -1 = any */
-    int tag; /* -1 = any */
+    int tid;                   /* the sender; -1 = any */
+    int tag;                   /* -1 = any */
     enum message_type request; /* the request whose answer is awaited, or 0 */
     bool is_other;             /* neither a message nor an answer */
+    bool is_idle;              /* the thread only offers a service, so its task is not waiting */
     bool has_yielded;          /* for as long as that pays, so the wait sleeps at once */
     bool is_slice;             /* it has a time limit, but fails if the sender has ended */
     uint8_t head_bytes;        /* of a raw part on direct TCP; |memory| is for the rest */
@@ -33,8 +34,8 @@ extern const struct want want_anything;
 struct client;
 
 extern struct want_flags {
-    bool is_noted; /* some thread has a record */
-    bool is_asked; /* there is a question to answer */
+    bool is_noted;      /* some thread has a record */
+    bool is_asked;      /* there is a question to answer */
     bool owes_receipts; /* client/receipt.h */
 } want_flags;
 
