@@ -15,7 +15,8 @@ from points import Points
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 HEADER = "src/common/wire/msgs.h"
-TABLES = "src/common/wire/msgs.def", "src/batch/run/protocol/records.def"
+TABLES = ("src/common/wire/records.def", "src/common/wire/msgs.def",
+          "src/batch/run/protocol/records.def")
 RECORD = ROOT / "tests" / "abi" / "protocol.layouts"
 
 

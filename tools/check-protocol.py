@@ -31,7 +31,7 @@ def fields_of(body):
 
 def described_by_code():
     """{name: (number or '', fields)} of all that msgs.def defines."""
-    code = code_of(CODE)
+    code = code_of(CODE.with_name("records.def")) + code_of(CODE)
     bodies = dict(re.findall(r"#define MSG_(\w+)\(F\)([^\n]*)", code))
     found = {}
     for name, body in re.findall(r"#define RECORD_([a-z]\w*)\(F\)([^\n]*)", code):

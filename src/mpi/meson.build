@@ -41,8 +41,8 @@ libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio
   soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
 mpi_staged += {'libmpi': [libmpi, '.']}
 
-# Programs built with Open MPI also ask for these libraries. Those for Fortran are empty, and lead to
-# libmpi, which has the bindings.
+# Programs built with Open MPI also ask for these libraries. Those for Fortran are empty, and lead
+# to libmpi, which has the bindings.
 companions = {'mpi_cxx': 'abi/cxx.c'}
 foreach name : ['mpi_mpifh', 'mpi_usempif08', 'mpi_usempi_ignore_tkr']
   companions += {name: 'abi/empty.c', name + '-gfortran': 'abi/empty.c'}

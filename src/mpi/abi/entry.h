@@ -17,8 +17,8 @@ struct comm;
 COLD int entry_wrong_phase(void);
 COLD int entry_invalid(int class, const char *parameter);
 
-/* Invokes the error handler of |culprit|, a communicator, file or window of |kind|. If that is NULL,
- * the error goes to what error_blame() has named, else to MPI_COMM_WORLD or MPI_FILE_NULL. */
+/* Invokes the error handler of |culprit|, a communicator, file or window of |kind|. If that is
+ * NULL, the error goes to what error_blame() has named, else to MPI_COMM_WORLD or MPI_FILE_NULL. */
 COLD void entry_fail(int code, const char *call, enum object_kind kind, void *culprit);
 /* Is the whole of a call that needs the missing |feature|. */
 COLD int entry_refuse(const char *call, const char *feature, struct comm *comm);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The attributes that a program caches on communicators, datatypes and windows, and their keys. Functions
- * that return an int return an error class, or the code of a callback that has failed. */
+/* The attributes that a program caches on communicators, datatypes and windows, and their keys.
+ * Functions that return an int return an error class, or the code of a failed callback. */
 #ifndef RUNTIME_ATTRIBUTES_H
 #define RUNTIME_ATTRIBUTES_H
 

@@ -17,7 +17,7 @@ struct order {
     uint32_t *told;                  /* by process: the version that it has */
 };
 
-/* Another way for the clock, which one thread uses at a time. Only the first two members are set. */
+/* Another way for the clock, which one thread uses at a time. Callers set the first two members. */
 struct order_lane {
     enum port_channel channel;
     int tag;

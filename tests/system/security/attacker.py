@@ -149,7 +149,8 @@ EDGES = {"U8": (0, 1, 255), "U16": (0, 1, 65535), "U64": (0, 1, (1 << 64) - 1, 1
 
 class Formats:
     def __init__(self, source):
-        text = (source / "src" / "common" / "wire" / "msgs.def").read_text()
+        text = "".join((source / "src/common/wire" / name).read_text()
+                       for name in ("records.def", "msgs.def"))
         text = re.sub(r"/\*.*?\*/", "", text, flags=re.S).replace("\\\n", " ")
         header = (source / "src/common/wire/msgs.h").read_text()
         self.version = int(re.search(r"define PROTOCOL_VERSION (\d+)", header)[1])

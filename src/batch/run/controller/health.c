@@ -147,7 +147,7 @@ static void convict(struct health *health, struct standing *worker, uint64_t wit
         pause_us, (uint64_t)REST_US << MIN_OF(worker->rest_count, REST_DOUBLINGS_MAX));
     health->tell(health->context,
                  &(struct health_event){HEALTH_REST, worker->host, 0, worker->aside_count, rest_us,
-                                        worker->counted, worker->aside, .worker = worker->id});
+                                        worker->counted, worker->aside, worker->id, nullptr});
     for (size_t i = worker->aside_count; i-- > 0;)
         repeat(health, worker, worker->aside[i], worker->needs_tree ? witness : 0);
     close_case(health, worker);
