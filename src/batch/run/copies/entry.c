@@ -263,7 +263,9 @@ int entry_main(char **argv)
 {
     static struct entry entry;
     char host[256] = "";
-    char *debugger = getenv(FOLDER_ENTRY);
+    char debugger[PATH_BYTES];
+    const char *given = getenv(FOLDER_ENTRY);
+    str_copy(debugger, sizeof(debugger), given ? given : "");
     unsetenv(FOLDER_ENTRY);
     unsetenv(FOLDER_COPY);
     entry.program = getenv(FOLDER_PROGRAM);
@@ -279,7 +281,7 @@ int entry_main(char **argv)
         fprintf(stderr, "pvm: a task on %s cannot enter your folder: %s\n", host, entry.error.text);
         return EXIT_TROUBLE;
     }
-    if (debugger && *debugger)
+    if (*debugger)
         *argv = debugger;
     else
         argv++;
