@@ -173,7 +173,7 @@ static int enrol_refused(struct client *client, int status, const char *error)
     return 0;
 }
 
-#define ADVICE_TO_RELINK "link a static program again, or reinstall the Python package"
+#define ADVICE_TO_RELINK "link the program again, or reinstall the Python package"
 #define ADVICE_TO_HALT                                                                             \
     "set PVM_VMID to start a second one beside it, or end it with `pvm halt`.\n"                   \
     "A halt interrupts detached runs, and destroys the results of Python jobs without store=. So " \

@@ -69,7 +69,7 @@ def test_a_daemon_refuses_other_libraries_and_halts_for_any_console(vm):
     status, words, protocol = read_refusal(fields)
     assert (first, second, status, protocol) == (TM_NOTE, TM_ENROLLED, BAD_VERSION, OWN)
     assert note == text(words), "that library prints a note even without PvmAutoErr"
-    assert re.search(rf"before 5\.0\.0.*{OWN_WORDS}; link a static program again", words)
+    assert re.search(rf"before 5\.0\.0.*{OWN_WORDS}; link the program again", words)
 
     with enrolling(vm, OWN + 1) as peer:
         (number, fields), = messages(peer)
@@ -126,7 +126,7 @@ def test_python_names_the_remedies_and_starts_no_second_machine(vm, answer):
 @pytest.mark.parametrize("answer, wanted", [
     ((0, "", OF_4_5), r"a PVM before 5\.0\.0; set PVM_VMID.*`pvm halt`.*without store=.*wait`"),
     ((BAD_VERSION, "PVM 99.0.0 (protocol 999)", 999),
-     r"PVM 99\.0\.0 \(protocol 999\); link a static program again")])
+     r"PVM 99\.0\.0 \(protocol 999\); link the program again")])
 def test_the_library_refuses_other_daemons(vm, answer, wanted):
     with other_daemon(vm, answer) as path:
         said = vm.sh(f"PVMSOCK={path} pvm conf", status=1).err

@@ -41,8 +41,8 @@ static void refuse_version(struct node *node, struct conn *conn, uint32_t protoc
     char own[VERSION_WORDS_BYTES], advice[LOG_LINE_BYTES_MAX];
     version_words(version_own(), own);
     str_format(advice, sizeof(advice),
-               "this program has the library of a PVM before 5.0.0, and the daemon is %s; link a "
-               "static program again, or reinstall the Python package",
+               "this program has the library of a PVM before 5.0.0, and the daemon is %s; link the "
+               "program again, or install the daemon's release of `pvm` or the Python package",
                own);
     const bool is_before_5_0 = protocol < PROTOCOL_OF_5_0;
     if (is_before_5_0 && protocol >= PROTOCOL_WITH_NOTES)

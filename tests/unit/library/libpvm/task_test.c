@@ -115,7 +115,7 @@ static void refusal(void (*serve)(struct fake_conn *), int code, const char *wor
 static void refusals(void)
 {
     refusal(serve_no_room, PvmSysErr, "the daemon refused: no room");
-    refusal(serve_other_version, PvmBadVersion, "link a static program again");
+    refusal(serve_other_version, PvmBadVersion, "link the program again");
     refusal(serve_nothing, PvmSysErr, "pvm_mytid(): Can't contact local daemon");
     refusal(serve_nonsense, PvmSysErr, "pvm_mytid(): Can't contact local daemon");
     setenv("PVMSOCK", "/nonexistent/sock", 1);
