@@ -494,15 +494,16 @@ static void keep_spares(struct folder_copy *copy)
 void folder_copy_keep(struct folder_copy *copy)
 {
     char folder[PATH_BYTES];
-    if (!copy->scratch)
+    const struct scratch *scratch = copy->scratch;
+    if (!scratch)
         return;
     if (copy->keeps_spares && !(copy->sharing & SHARES_BLOCKS))
         keep_spares(copy);
     if (!(copy->sharing & SHARES_INODES) || !kept_links_are_many(&copy->kept_links))
         return;
     MAP_EACH(const struct slot_tree, tree, &copy->trees)
-        kept_links_keep(&copy->kept_links, path_format(folder, "%s%s", tree->baseline.top.text,
-                                                       copy->scratch->folder));
+        kept_links_keep(&copy->kept_links,
+                        path_format(folder, "%s%s", tree->baseline.top.text, scratch->folder));
 }
 
 /* ---- between two jobs ---- */
