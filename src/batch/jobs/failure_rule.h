@@ -16,6 +16,7 @@ struct failure_streak {
     uint64_t length; /* failures since the host's last success */
     uint64_t run_us; /* of the last */
     double usual;    /* the length of such streaks that have lately ended, on any host */
+    bool is_slowed;  /* the host, because of this streak */
 };
 
 /* The other host. */

@@ -44,7 +44,7 @@ struct standing {
     uint64_t newest_failure; /* job */
     uint64_t yield_end_us;
     uint64_t joined_us;
-    struct failure_streak failures; /* but for |usual| */
+    struct failure_streak failures; /* only its |length| and |run_us| */
     struct map others;              /* by worker: struct meanwhile, for these failures */
     unsigned free_pauses;           /* |pause_count| when it was last not slowed */
     bool is_slowed, has_told_slow;
@@ -227,6 +227,7 @@ static const struct standing *find_better(const struct health *health,
 {
     struct failure_streak streak = worker->failures;
     streak.usual = health->usual_streak;
+    streak.is_slowed = worker->is_slowed;
     if (streak.length < SUSPICIOUS_STREAK || !worker->lacks_trial || worker->state == GONE)
         return NULL;
     MAP_EACH(const struct standing, other, &health->workers)

@@ -168,7 +168,7 @@ static void test_broken_host(void)
     static const struct {
         uint32_t success_ppm;
         uint64_t spoiled_max;
-    } cases[] = {{PER_MILLION, 30}, {900000, JOBS / 20}, {500000, JOBS / 5}};
+    } cases[] = {{PER_MILLION, 30}, {900000, JOBS / 40}, {500000, JOBS / 9}};
     const uint64_t seeds = tap_size(10, 200);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         uint64_t most = 0, told = 0;
@@ -199,6 +199,10 @@ static void test_rule(void)
        "a rare match on a slower host proves nothing");
     OK(fails_clearly_more(many, (struct meanwhile){.successes = 10, .failures = 100}),
        "but many matches do");
+    const struct meanwhile mixed = {.successes = 4, .failures = 4};
+    OK(!fails_clearly_more((struct failure_streak){.length = 27}, mixed) &&
+           fails_clearly_more((struct failure_streak){.length = 27, .is_slowed = true}, mixed),
+       "less evidence keeps a host slow than makes it slow");
 }
 
 int main(void)
