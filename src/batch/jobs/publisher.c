@@ -78,7 +78,7 @@ static const char *follow_order(struct publisher *publisher, const struct run_qu
     const struct pvmjobs_run_config *config = &publisher->config;
     const enum run_order order = question->order;
     if (order == ORDER_COUNT)
-        return "it runs an older release, which lacks this request";
+        return "it does not know this request";
     if (order <= ORDER_RESUME && question->job != RUN_ALL_JOBS)
         return "only the whole run can pause and resume";
     const char *refusal = config->obey ? config->obey(config->context, (enum pvmjobs_order)order,

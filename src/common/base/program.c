@@ -17,7 +17,6 @@ enum { PRIVATE_LETTERS = 4 };
 
 /* ---- descriptions ---- */
 
-/* Older releases read the sign for |is_complete| as a part of the number. */
 void program_write(const struct program *program, struct strbuf *description)
 {
     strbuf_addf(description, MAGIC "%c%s%x%c%s%c", 0, program->is_complete ? "+" : "",

@@ -418,7 +418,7 @@ void placement_link(const struct unpacking *unpacking, const char *path, const c
 
 /* ---- files that the job has removed ---- */
 
-/* A link of the user's may lead to another folder, whose files an older worker has in its place. */
+/* A link of the user's may lead to another directory, whose files must stay. */
 static bool is_behind_link(const char *name)
 {
     char path[PATH_BYTES];

@@ -7,7 +7,6 @@
 
 enum { PAUSE_MS = 50 };
 
-/* A controller of an older release fails the request. */
 static enum push_answer ask_controller(const struct push *push, uint64_t number,
                                        const struct strbuf *body, struct record *answer)
 {

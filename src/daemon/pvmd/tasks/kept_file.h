@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The search behind the topic `kept` of pvm_inquire(3). A host whose folder only has the name of
- * the user's folder keeps the files that tasks write there. The console and the Python package of
- * release 4.0.0 ask for such a file when their tasks have ended. */
+ * the user's folder keeps the files that tasks write there. */
 #ifndef PVMD_KEPT_FILE_H
 #define PVMD_KEPT_FILE_H
 

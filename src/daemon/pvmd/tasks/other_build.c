@@ -257,7 +257,7 @@ bool other_build_is_needed(const struct program_question *question, const struct
     return own && processor_of_kind(program->kind) == processor_other(own);
 }
 
-/* Frees |offer|. The first refusal stays. An older release offers libraries, which have no kind. */
+/* Frees |offer|. The first refusal stays. */
 static void take_offer(const struct program_question *question, const struct program *program,
                        struct strbuf *offer, struct program_answer *answer)
 {

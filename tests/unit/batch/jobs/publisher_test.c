@@ -179,7 +179,7 @@ static void refusals(void)
            report.orders == (1 << ORDER_PAUSE | 1 << ORDER_RESUME),
        "a program that takes no orders can only pause");
     ask(ORDER_COUNT + 5);
-    OK(report.is_refused && strstr(report.reply, "older release"), "an unknown order is refused");
+    OK(report.is_refused && strstr(report.reply, "does not know"), "an unknown order is refused");
     order_from(VIEWER, ORDER_PAUSE, 1);
     OK(report.is_refused && report.phase == PHASE_WORKING, "one job cannot pause");
 }

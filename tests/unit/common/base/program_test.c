@@ -81,7 +81,7 @@ static void test_description(void)
     OK(program_read(&back, text.text, text.length), "a description is read");
     program_write(&back, &again);
     OK(again.length == text.length && !memcmp(text.text, again.text, text.length), "whole");
-    OK(!back.is_complete, "one of an older release is known as such");
+    OK(!back.is_complete, "one without the sign is incomplete");
     back.is_complete = true;
     strbuf_fini(&again);
     program_write(&back, &again);
