@@ -4,7 +4,7 @@
  * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
  *
  * It leaves out the entries of os/ignore.h, the keys of os/ssh_keys.h, those that cannot be read,
- * and the content of a directory that is or holds the user's home. An absolute link into
+ * and the content of the user's home directory, wherever it is met. An absolute link into
  * the folder is listed as a relative one, with INVENTORY_ABSOLUTE. A link that leads out of the
  * folder is listed as its target: see inventory_followed(). With |marks_links| an INVENTORY_OUTSIDE
  * of the same name comes first, by which a host that sees that target keeps the link. In a folder

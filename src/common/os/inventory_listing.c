@@ -28,8 +28,8 @@ struct listing {
     const char *patterns_problem;
     struct ssh_keys keys;
     char home[PATH_BYTES]; /* its real path, or "" */
-    struct map homes;      /* inode_key() of the directories with private entries */
-    struct map home_names; /* hash_text() of the names under which the walk has met these */
+    uint64_t home_key;     /* its inode_key() */
+    struct map home_names; /* hash_text() of the names under which the walk has met it */
     bool failed;           /* no memory */
     struct strbuf entries; /* an inventory whose first two strings are empty */
     struct strbuf large_parts, too_large, left_out;
@@ -192,28 +192,21 @@ static bool may_read(const struct listing *listing, const char *path, const stru
 
 /* ---- the home ---- */
 
-static void find_homes(struct listing *listing)
+static void find_home(struct listing *listing)
 {
-    char path[PATH_BYTES];
     struct stat status;
     const char *home = listing->source->home ? listing->source->home : getenv("HOME");
-    if (!home || !realpath(home, path))
-        return;
-    str_copy(listing->home, sizeof(listing->home), path);
-    for (char *end = path + strlen(path); end; end = strrchr(path, '/')) {
-        *end = '\0';
-        if (stat(path, &status) == 0)
-            listing->failed |= map_put_flags(&listing->homes, inode_key(&status), 1) < 0;
-        if (listing->source->may_be_home)
-            break;
-    }
+    if (home && realpath(home, listing->home) && stat(home, &status) == 0)
+        listing->home_key = inode_key(&status);
+    else
+        *listing->home = '\0';
 }
 
 /* Returns true if the directory |name| has private entries. Where the home may not be sent, the
  * top is exempt, because inventory_make() refuses it as a whole. */
 static bool note_if_home(struct listing *listing, const char *name, const struct stat *status)
 {
-    if (!S_ISDIR(status->st_mode) || !map_get_flags(&listing->homes, inode_key(status)) ||
+    if (!S_ISDIR(status->st_mode) || inode_key(status) != listing->home_key ||
         (!*name && !listing->source->may_be_home))
         return false;
     listing->failed |= map_put_flags(&listing->home_names, hash_text(HASH_BEGIN, name), 1) < 0;
@@ -248,11 +241,12 @@ static bool lies_in_private(struct listing *listing, const char *name)
 
 /* ---- the walk ---- */
 
+/* An entry with an |explanation| is always named, because the user cannot expect it. */
 static void name_left_out(struct listing *listing, const char *name, const char *explanation)
 {
-    if (++listing->left_out_count <= NAMED_MAX)
-        strbuf_addf(&listing->left_out, "%s%.100s%s", listing->left_out_count > 1 ? ", " : "", name,
-                    explanation);
+    if (*explanation || ++listing->left_out_count <= NAMED_MAX)
+        strbuf_addf(&listing->left_out, "%s%.100s%s", listing->left_out.length > 0 ? ", " : "",
+                    name, explanation);
 }
 
 static bool is_wanted(struct listing *listing, const char *path, const struct stat *status)
@@ -373,7 +367,7 @@ static void begin_listing(struct listing *listing, const struct inventory_source
                                 .uid = getuid()};
     listing->patterns_problem = ignore_read(&listing->patterns, source->folder);
     ssh_keys_load(&listing->keys);
-    find_homes(listing);
+    find_home(listing);
     strbuf_add(&listing->entries, "\0", 2);
 }
 
@@ -386,7 +380,6 @@ static bool has_failed(const struct listing *listing)
 static void end_listing(struct listing *listing)
 {
     ssh_keys_fini(&listing->keys);
-    map_fini(&listing->homes);
     map_fini(&listing->home_names);
     strbuf_fini(&listing->patterns);
     strbuf_fini(&listing->entries);

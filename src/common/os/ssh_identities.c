@@ -123,6 +123,16 @@ static void expand_text(const char *settings, const char *text, bool is_pattern,
     mem_free(expanded);
 }
 
+static void cut_ending(struct strbuf *text, const char *ending)
+{
+    const size_t length = strlen(ending);
+    if (text->length > length && str_equal(text->text + text->length - length, ending)) {
+        text->length -= length;
+        text->text[text->length] = '\0';
+    }
+}
+
+/* With an agent, |name| may be the public half of the key. */
 static void take_identity(struct search *search, const char *settings, const char *name)
 {
     const size_t first_length = strcspn(name, "/");
@@ -134,6 +144,8 @@ static void take_identity(struct search *search, const char *settings, const cha
         name += first_length;
     }
     expand_text(settings, name, true, &pattern);
+    cut_ending(&pattern, "-cert.pub");
+    cut_ending(&pattern, ".pub");
     const int outcome = glob(strbuf_text(&pattern), GLOB_NOSORT, nullptr, &found);
     for (size_t i = 0; outcome == 0 && i < found.gl_pathc; i++)
         ssh_keys_remember(found.gl_pathv[i], search->error);

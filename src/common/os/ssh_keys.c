@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A link is named by a hash of its target, so processes can add links without a lock. */
+/* A link is named SIZE-DIGEST-HASH, by the key and by its path. So a key stays known when it is
+ * moved, and processes can add links without a lock. */
 #include "os/ssh_keys.h"
 
-#include "base/each.h"
 #include "base/hash.h"
-#include "base/mem.h"
+#include "os/file_digest.h"
 #include "settings/places.h"
 #include "system/file.h"
 
@@ -14,13 +14,10 @@
 #include <string.h>
 #include <unistd.h>
 
-constexpr size_t KEY_BYTES_MAX = 1 << 20;
-
 /* `IdentityFile /dev/null` is common, and an empty key would stand for all empty files. */
-static bool may_be_key(const char *path)
+static bool may_be_key(const char *path, struct stat *status)
 {
-    struct stat status;
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && status.st_size > 0;
+    return stat(path, status) == 0 && S_ISREG(status->st_mode) && status->st_size > 0;
 }
 
 void ssh_keys_remember(const char *path, struct strbuf *error)
@@ -28,17 +25,19 @@ void ssh_keys_remember(const char *path, struct strbuf *error)
     char real[PLACE_PATH_BYTES], directory[PLACE_PATH_BYTES], link[PLACE_PATH_BYTES];
     struct strbuf refusals = {0};
     struct stat status;
-    if (!may_be_key(path) || !realpath(path, real))
+    if (!may_be_key(path, &status) || !realpath(path, real))
         return;
-    const uint64_t name = hash_text(HASH_BEGIN, real);
+    char name[64];
+    str_format(name, sizeof(name), "%" PRIx64 "-%" PRIx64 "-%" PRIx64, (uint64_t)status.st_size,
+               file_digest(real, &status).low, hash_text(HASH_BEGIN, real));
     bool is_stored = false;
     if (places_find(PLACE_STATE, SSH_KEYS, directory)) {
-        str_format(link, sizeof(link), "%s/%016" PRIx64, directory, name);
+        str_format(link, sizeof(link), "%s/%s", directory, name);
         is_stored = lstat(link, &status) == 0;
     }
     for (size_t next = 0;
          !is_stored && places_make(PLACE_STATE, &next, SSH_KEYS, 0, directory, &refusals);) {
-        str_format(link, sizeof(link), "%s/%016" PRIx64, directory, name);
+        str_format(link, sizeof(link), "%s/%s", directory, name);
         is_stored = symlink(real, link) == 0 || errno == EEXIST;
         if (!is_stored)
             strbuf_addf(&refusals, "%s%s: %s", refusals.length > 0 ? "; " : "", directory,
@@ -52,19 +51,21 @@ void ssh_keys_remember(const char *path, struct strbuf *error)
     strbuf_fini(&refusals);
 }
 
-static void load_key(void *context, const char *link, const char *name, const struct stat *status)
+static void add_key(struct ssh_keys *keys, uint64_t size_bytes, uint64_t digest)
 {
-    struct ssh_keys *keys = context;
-    struct strbuf content = {0};
-    if (!may_be_key(link))
-        return;
-    const int failure = file_read(link, KEY_BYTES_MAX, &content);
-    keys->failed |= failure == ENOMEM ||
-                    MEM_GROW(&keys->contents, &keys->capacity, keys->count + 1) < 0;
-    if (failure || keys->failed || content.length == 0)
-        strbuf_fini(&content);
-    else
-        keys->contents[keys->count++] = content;
+    keys->failed |= map_put_flags(&keys->sizes, size_bytes, 1) < 0 ||
+                    map_put_flags(&keys->digests, digest, 1) < 0;
+}
+
+static void load_key(void *keys, const char *link, const char *name, const struct stat *status)
+{
+    struct stat target;
+    char *rest;
+    const uint64_t size_bytes = strtoull(name, &rest, 16);
+    if (*rest == '-')
+        add_key(keys, size_bytes, strtoull(rest + 1, nullptr, 16));
+    if (may_be_key(link, &target))
+        add_key(keys, (uint64_t)target.st_size, file_digest(link, &target).low);
 }
 
 void ssh_keys_load(struct ssh_keys *keys)
@@ -79,23 +80,12 @@ void ssh_keys_load(struct ssh_keys *keys)
 
 bool ssh_keys_include(const struct ssh_keys *keys, const char *path, const struct stat *status)
 {
-    bool is_key = false;
-    ARRAY_EACH(key, keys->contents, keys->count) {
-        if (is_key || !S_ISREG(status->st_mode) || (uint64_t)status->st_size != key->length)
-            continue;
-        struct strbuf content = {0};
-        is_key = file_read(path, key->length, &content) == ENOMEM ||
-                 (content.length == key->length &&
-                  memcmp(content.text, key->text, key->length) == 0);
-        strbuf_fini(&content);
-    }
-    return is_key;
+    return S_ISREG(status->st_mode) && map_get_flags(&keys->sizes, (uint64_t)status->st_size) &&
+           map_get_flags(&keys->digests, file_digest(path, status).low);
 }
 
 void ssh_keys_fini(struct ssh_keys *keys)
 {
-    ARRAY_EACH(key, keys->contents, keys->count)
-        strbuf_fini(key);
-    mem_free(keys->contents);
-    *keys = (struct ssh_keys){0};
+    map_fini(&keys->digests);
+    map_fini(&keys->sizes);
 }

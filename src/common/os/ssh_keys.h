@@ -11,6 +11,7 @@
 #ifndef OS_SSH_KEYS_H
 #define OS_SSH_KEYS_H
 
+#include "base/map.h"
 #include "base/str.h"
 
 #include <sys/stat.h>
@@ -18,14 +19,14 @@
 #define SSH_KEYS "ssh-keys"
 
 struct ssh_keys {
-    struct strbuf *contents;
-    size_t count, capacity;
+    struct map digests; /* the set of their low halves */
+    struct map sizes;
     bool failed; /* no memory */
 };
 
 /* Remembers |path|, if there is such a file. If that fails, it writes why to the empty |error|. */
 void ssh_keys_remember(const char *path, struct strbuf *error);
-/* Reads all remembered keys that still exist. */
+/* Reads the remembered keys, as they were then and as their files are now. */
 void ssh_keys_load(struct ssh_keys *keys);
 /* True if |path|, which has |status|, is one of them. It reads only a file of a key's size. */
 bool ssh_keys_include(const struct ssh_keys *keys, const char *path, const struct stat *status);

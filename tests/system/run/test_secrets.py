@@ -93,6 +93,19 @@ def test_keys_are_found_however_they_are_named(vm, north):
     assert "(2 files" in listed and "  empty\n" in listed and "(your key for ssh)" in listed
 
 
+def test_keys_that_no_login_has_named_stay_too(vm, north):
+    write_keys(vm, ["of-agent", "deferred", "relative"])
+    vm.write("../hosts", "north\n&west ssh=-ideferred\n")
+    vm.sh("echo public >of-agent.pub; pvm add 'ssh -i of-agent.pub south' north")
+    vm.env["PVM_RSH"] += " -i relative"
+    vm.sh(f"mv of-agent moved; pvm run --only-hosts -H ../hosts --once {SHOW}",
+          "./input ./of-agent.pub\n")
+    expect_no_secret(vm)
+    vm.sh(f"{RUN} --basefile moved --once true", status=255, err="remove its link")
+    vm.sh(f"rm -r ~/.local/state/pvm/ssh-keys; {RUN} --basefile moved --once cat moved",
+          "secret of-agent\n")
+
+
 def test_options_send_no_key(vm, north):
     """Nobody has logged in with it yet."""
     write_keys(vm, ["keys/key.pem"])
@@ -123,8 +136,11 @@ def test_the_rules_for_the_home_apply_behind_links(vm, north):
     vm.write("../users/ann/.cache/model", "weights\n")
     vm.sh("ln -s ../users/ann home; ln -s ../users all; pvm add north >&2")
     as_ann = "HOME=~/users/ann "
-    vm.sh(f"{as_ann}{RUN} 'cat {{}}; echo $(find -L . -type f | sort)' ::: home/.token",
-          "./input\n", err="home/* (your home")
+    vm.write("../users/sets", "sets\n")
+    vm.sh(f"{as_ann}{RUN} --once {SHOW}", "./all/sets ./input\n", err="home/* (your home")
+    for command in "cat ::: home/.token", "--once 'cat all/ann/*/n* | wc'", \
+            "--once 'echo >>home/data/notes'":
+        vm.sh(f"{as_ann}{RUN} {command}", "", 1, "is your home directory")
     vm.sh(f"rm all; {as_ann}pvm mpirun --copy-folder --host north {SHOW}",
           "./home/data/notes ./input\n")
     vm.sh(f"rm home; ln -s ../users/ann/.cache cache; {as_ann}{RUN} cat ::: cache/model",

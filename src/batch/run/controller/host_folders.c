@@ -118,7 +118,7 @@ static void look_for_new_keys(struct host_folders *folders)
     struct stat status;
     ssh_keys_load(&keys);
     need_memory(!keys.failed);
-    if (keys.count != folders->key_count) {
+    if (keys.digests.count != folders->key_count) {
         INVENTORY_EACH(entry, &folders->copies.inventory) {
             if (stat(entry.name, &status) < 0 || !ssh_keys_include(&keys, entry.name, &status))
                 continue;
@@ -129,7 +129,7 @@ static void look_for_new_keys(struct host_folders *folders)
                         entry.name);
         }
     }
-    folders->key_count = keys.count;
+    folders->key_count = keys.digests.count;
     ssh_keys_fini(&keys);
 }
 

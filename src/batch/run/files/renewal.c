@@ -10,6 +10,7 @@
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@ struct search {
     struct renewal *renewal;
     const struct plan *plan;
     const struct binding *job;
+    bool is_output;             /* the word follows a >, so its file is not sent */
     bool is_common;             /* all jobs have the name that is being looked at */
     struct map seen;            /* path_key() of names */
     const struct map *withheld; /* as in struct site */
@@ -221,6 +223,28 @@ static bool make_plain(const char *word, char name[PATH_BYTES])
     return end > 0;
 }
 
+/* No copy has the files of the home, so a job that names one could give a wrong result. With
+ * --copy-folder the host may see the home itself. */
+static void refuse_behind_home(struct search *search, const char *name)
+{
+    char path[PATH_BYTES];
+    struct stat home, above;
+    glob_t found = {};
+    const char *given = getenv("HOME");
+    if (!strchr(name, '/') || search->plan->options->copies_folder || !given ||
+        stat(given, &home) < 0)
+        return;
+    for (const char *slash = name; (slash = strchr(slash + 1, '/'));)
+        if (stat(path_format(path, "%.*s", (int)(slash - name), name), &above) == 0 &&
+            inode_key(&above) == inode_key(&home) &&
+            (file_mode(name) || glob(name, GLOB_NOSORT, nullptr, &found) == 0))
+            text_fail(search->problem,
+                      "%s is not sent, because %s is your home directory; link to the parts of "
+                      "it that you need",
+                      name, path);
+    globfree(&found);
+}
+
 /* A link that stays in the folder is a link in the copy too. So the way to a file is compared as
  * far as the first such link, and the file under its real name. */
 static void compare_word(struct search *search, const char *word)
@@ -230,8 +254,12 @@ static void compare_word(struct search *search, const char *word)
     char name[PATH_BYTES], real[PATH_BYTES];
     if (!make_plain(word, name) || str_equal(word, strbuf_text(&plan->program)))
         return;
-    if (realpath(name, real) && path_lies_in(real, plan->folders.text) && real[length] &&
-        !str_equal(real + length + 1, name)) {
+    const bool is_inside = realpath(name, real) && path_lies_in(real, plan->folders.text);
+    if (!is_inside)
+        refuse_behind_home(search, name);
+    if (search->is_output)
+        return;
+    if (is_inside && real[length] && !str_equal(real + length + 1, name)) {
         compare_name(search, real + length + 1);
         for (char *slash = strchr(name, '/'); slash; slash = strchr(slash + 1, '/')) {
             *slash = '\0';
@@ -255,22 +283,21 @@ static void compare_pattern(struct search *search, const char *pattern)
     strbuf_fini(&word);
 }
 
-/* Cuts |text| as a shell would, and at each =. The file of a > is no argument. */
+/* Cuts |text| as a shell would, and at each =. */
 static void compare_pieces(struct search *search, const char *text,
                            void (*compare)(struct search *search, const char *piece))
 {
     struct strbuf piece = {0};
     char quote = '\0';
-    bool is_output = false;
     for (const char *at = text; at == text || at[-1]; at++) {
         if (*at && (quote ? *at == quote : *at == '\'' || *at == '"')) {
             quote = quote ? '\0' : *at;
         } else if (*at && (quote || !strchr(SEPARATORS, *at))) {
             text_add(&piece, at, 1);
         } else {
-            if (piece.length > 0 && !is_output)
+            if (piece.length > 0)
                 compare(search, piece.text);
-            is_output = *at == '>' || (is_output && piece.length == 0);
+            search->is_output = *at && (*at == '>' || (search->is_output && piece.length == 0));
             text_cut(&piece, 0);
         }
     }

@@ -99,7 +99,7 @@ struct source {
     enum file_role role;
     uint64_t total_bytes;
     struct ssh_keys keys;
-    struct strbuf failure;
+    struct strbuf failure, *error;
 };
 
 static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
@@ -123,7 +123,10 @@ static void check_entry(void *context, const char *path, const char *below,
     if (S_ISREG(status->st_mode) && access(path, R_OK) < 0)
         text_fail(&source->failure, "%s: %s", path, strerror(errno));
     else if (ssh_keys_include(&source->keys, path, status))
-        text_fail(&source->failure, "%s: it is your key for ssh, which PVM never sends", path);
+        text_fail(source->error,
+                  "cannot send %s: it is your key for ssh; if it is not, remove its link in "
+                  "~/.local/state/pvm/" SSH_KEYS,
+                  path);
     else if (S_ISREG(status->st_mode))
         source->total_bytes += (uint64_t)status->st_size;
     else if (!*below && !S_ISDIR(status->st_mode))
@@ -147,7 +150,7 @@ void sender_add_tree(struct sender *sender, const char *path, uint64_t job, cons
 
 uint64_t sender_check(const char *path, struct strbuf *error)
 {
-    struct source source = {0};
+    struct source source = {.error = error};
     ssh_keys_load(&source.keys);
     need_memory(!source.keys.failed);
     walk_source(path, &source, error);

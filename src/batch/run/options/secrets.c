@@ -20,18 +20,23 @@ static void remember_keys_of(const struct host_spec *spec, struct strbuf *error)
     need_memory(!error->failed);
 }
 
-static void remember_keys(const struct host_list *list, struct strbuf *error)
+/* The daemon does not log in to a host with &, and looks for a relative key in its own directory. */
+static bool may_escape_daemon(const struct host_spec *spec)
 {
-    char problem[HOSTFILE_ERROR_BYTES];
-    struct host_line line;
-    ARRAY_EACH(host, list->hosts, list->count) {
-        if (host->kind != LISTED_NAMED ||
-            host_line_parse(strbuf_text(&host->line), &line, problem, sizeof(problem)) < 0)
-            continue;
-        ARRAY_EACH(spec, line.specs, line.count)
-            remember_keys_of(spec, error);
-        host_line_fini(&line);
+    const char *rsh = settings_text(SETTING_PVM_RSH);
+    return spec->deferred || spec->ssh || (rsh && strchr(rsh, ' '));
+}
+
+static void remember_keys(const struct strbuf *lines, bool wants_all, struct strbuf *error)
+{
+    struct hostfile_cursor cursor = {.rest = strbuf_text(lines)};
+    for (int found; (found = hostfile_next(&cursor)) != 0;) {
+        need_memory(found > 0);
+        ARRAY_EACH(spec, cursor.line.specs, cursor.line.count)
+            if (*spec->name != '*' && (wants_all || may_escape_daemon(spec)))
+                remember_keys_of(spec, error);
     }
+    hostfile_cursor_fini(&cursor);
 }
 
 void secrets_prepare(const struct options *options, bool may_copy, struct strbuf *error)
@@ -41,6 +46,13 @@ void secrets_prepare(const struct options *options, bool may_copy, struct strbuf
     if (problem)
         text_fail(error, IGNORE_UNREADABLE "%s", problem);
     strbuf_fini(&patterns);
-    if (options->is_dry || options->basefiles.length + options->transfers.length > 0)
-        remember_keys(&options->host_list, error);
+    const struct host_list *list = &options->host_list;
+    const bool wants_all = options->is_dry ||
+                           options->basefiles.length + options->transfers.length > 0;
+    if (!wants_all && !may_copy)
+        return;
+    remember_keys(&list->text, wants_all, error);
+    ARRAY_EACH(host, list->hosts, list->count)
+        if (host->kind == LISTED_NAMED && !host->is_of_file)
+            remember_keys(&host->line, wants_all, error);
 }

@@ -8,7 +8,8 @@
 /* Sets |error| if the run |may_copy| the working directory, and cannot read its .pvmignore.
  *
  * The daemon finds the keys of a host (os/ssh_keys.h) before it logs in. That is in time for a
- * copy, but not for a dry run, nor for the files that options name. For these it asks ssh now. */
+ * copy, but not for a dry run, nor for the files that options name. For these it asks ssh now, and
+ * for the keys that the daemon may miss. */
 void secrets_prepare(const struct options *options, bool may_copy, struct strbuf *error);
 
 #endif
