@@ -141,6 +141,7 @@ def test_the_rules_for_the_home_apply_behind_links(vm, north):
     for command in "cat ::: home/.token", "--once 'cat all/ann/*/n* | wc'", \
             "--once 'echo >>home/data/notes'":
         vm.sh(f"{as_ann}{RUN} {command}", "", 1, "is your home directory")
+    vm.sh(f"echo echo ran >home/s.sh; {as_ann}{RUN} --once sh home/s.sh; rm home/s.sh", "ran\n")
     vm.sh(f"rm all; {as_ann}pvm mpirun --copy-folder --host north {SHOW}",
           "./home/data/notes ./input\n")
     vm.sh(f"rm home; ln -s ../users/ann/.cache cache; {as_ann}{RUN} cat ::: cache/model",

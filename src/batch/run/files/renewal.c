@@ -223,6 +223,17 @@ static bool make_plain(const char *word, char name[PATH_BYTES])
     return end > 0;
 }
 
+static bool is_named_code(const struct plan *plan, const char *word)
+{
+    struct named_code code;
+    struct stat named, status;
+    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
+        if (stat(word, &named) == 0 && stat(code.path, &status) == 0 &&
+            inode_key(&named) == inode_key(&status))
+            return true;
+    return false;
+}
+
 /* No copy has the files of the home, so a job that names one could give a wrong result. With
  * --copy-folder the host may see the home itself. */
 static void refuse_behind_home(struct search *search, const char *name)
@@ -255,7 +266,7 @@ static void compare_word(struct search *search, const char *word)
     if (!make_plain(word, name) || str_equal(word, strbuf_text(&plan->program)))
         return;
     const bool is_inside = realpath(name, real) && path_lies_in(real, plan->folders.text);
-    if (!is_inside)
+    if (!is_inside && !is_named_code(plan, name))
         refuse_behind_home(search, name);
     if (search->is_output)
         return;

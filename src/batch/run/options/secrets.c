@@ -20,7 +20,7 @@ static void remember_keys_of(const struct host_spec *spec, struct strbuf *error)
     need_memory(!error->failed);
 }
 
-/* The daemon does not log in to a host with &, and looks for a relative key in its own directory. */
+/* The daemon does not log in to a host with &, and seeks a relative key in its own directory. */
 static bool may_escape_daemon(const struct host_spec *spec)
 {
     const char *rsh = settings_text(SETTING_PVM_RSH);
