@@ -174,13 +174,23 @@ static void job_pass_notices(struct job *job)
     }
 }
 
+/* ssh says why it cannot use a key just before the server refuses the login. */
+static bool is_about_key(const char *line)
+{
+    return str_has_prefix(line, "Load key ") || str_has_prefix(line, "Warning: Identity file ");
+}
+
 static void job_line(void *context, enum command_stream stream, const char *line)
 {
     struct job *job = context;
     struct starters *starters = job->starters;
     if (stream == COMMAND_ERRORS) {
         const int length = (int)strcspn(line, "\r"); /* ssh ends its lines with one */
-        if (length > 0 && !starter_says_less(line, job->last_error))
+        const size_t end = strlen(job->last_error);
+        if (is_about_key(job->last_error) && starter_is_refusal(line))
+            str_format(job->last_error + end, sizeof(job->last_error) - end, "; %.*s", length,
+                       line);
+        else if (length > 0 && !starter_says_less(line, job->last_error))
             str_format(job->last_error, sizeof(job->last_error), "%.*s", length, line);
         log_line(starters->log, LOG_LEVEL_INFO, "stderr@%s: %s", job->host, line);
         job_keep_notice(job, line);

@@ -109,6 +109,7 @@ TOLD = [
     (r"printf 'a\tb\n1\t2\n' | RUN --header : echo", "1\t2\n", 0, "each line is one input"),
     ("PARALLEL='--will-cite -j1' RUN echo ::: a", "a\n", 0, "$PARALLEL is not read; put -j1"),
     ("PARALLEL=4 RUN true ::: a; PARALLEL=-k RUN --plain true ::: a", "", 0, ""),
+    ("PARALLEL_SSH='ssh -l bob' RUN --dry-run -S far x ::: a", "x a\n", 0, "_SSH is not read"),
     ("RUN 'echo $PARALLEL_TMP' ::: a", "a\n", 0, "sets $PARALLEL_TMP"),
     ("RUN --dry-run -S far x ::: a", "x a\n", 0, "this computer gets jobs too"),
     ("for o in -S:,far --hosts=far '--gnu -Sfar'; do RUN --dry-run $o x ::: a; done 2>&1 |"

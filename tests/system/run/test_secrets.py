@@ -60,7 +60,7 @@ def test_a_command_sends_no_secret(vm, north, command):
     vm.sh("echo token | iconv -t UTF-16 >.pvmignore")
     refusal = vm.sh(COMMANDS[command], status=None)
     assert refusal.status != 0 and ".pvmignore cannot be read" in refusal.err
-    assert "save it as UTF-8" in refusal.err
+    assert "save it as UTF-8" in refusal.err and "smaller" not in refusal.err
     expect_no_secret(vm)
 
 

@@ -41,7 +41,8 @@ void host_copy_send_folder(struct host_copy *copy)
     copy->is_busy = !refusal;
     if (refusal) {
         text_fail(&copy->failure, "this folder cannot be sent, because %s", refusal);
-        hub_answer(copy->hub, FOLDER_REFUSED, NULL, refusal);
+        if (!inventory_lacks_patterns(&offer->inventory))
+            hub_answer(copy->hub, FOLDER_REFUSED, NULL, refusal);
         return;
     }
     copy->listing_count++;

@@ -241,6 +241,9 @@ void command_prepare(struct options *options, struct display *display, struct st
                              "--no-local to prevent that, or add : to the hosts to confirm it");
     if (!options->ignores_defaults && !options->copies)
         warn_of_defaults(display);
+    if (!options->ignores_defaults && options->host_list.count > 0 && getenv("PARALLEL_SSH"))
+        display_say(display, "$PARALLEL_SSH is not read, so PVM may log in under another account; "
+                             "write -S 'ssh OPTIONS HOST', and add --plain");
     WORDS_EACH(word, &options->template.words)
         if (descriptor_warn(display, word, true))
             break;

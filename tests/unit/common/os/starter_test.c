@@ -84,7 +84,9 @@ static void test_answer(void)
 
 static void test_failures(void)
 {
-    begin(3);
+    begin(4);
+    add(4,
+        "printf 'Load key k: bad permissions\\nPermission denied (publickey).\\n' >&2; exit 255");
     add(1, "echo one >&2; echo 'Permission denied (publickey).' >&2; exit 255");
     add(2, "exit 0");
     add(3, "kill -9 $$");
@@ -94,6 +96,7 @@ static void test_failures(void)
               "or passphrase here: give your key to ssh-agent, or install one with ssh-copy-id, "
               "and write login@host for another login)",
               "with status and last line of errors");
+    OK(strstr(results[4].words, "bad permissions; Permission denied"), "and why a key is unusable");
     OK(str_has_prefix(results[2].words, "sh ended without the answer of a new pvmd") &&
            strstr(results[2].words, "~/.bashrc"),
        "without an answer, as when the login swallows the command");
