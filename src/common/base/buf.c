@@ -3,12 +3,19 @@
 #include "base/buf.h"
 
 #include "base/check.h"
+#include "base/hints.h"
 #include "base/mem.h"
 
 #include <stdckdint.h>
 #include <string.h>
 
 static _Thread_local uint64_t live_count;
+
+/* Not inlined, for the same reason as mem_must_fail(). */
+static NOINLINE void count_live(int change)
+{
+    live_count += (uint64_t)change;
+}
 
 struct buf *buf_create(size_t capacity)
 {
@@ -19,7 +26,7 @@ struct buf *buf_create(size_t capacity)
     if (!buf)
         return NULL;
     *buf = (struct buf){.references = 1, .capacity = capacity, .data = (uint8_t *)(buf + 1)};
-    live_count++;
+    count_live(1);
     return buf;
 }
 
@@ -40,7 +47,7 @@ void buf_drop(struct buf *buf)
         buf->release(buf);
         return;
     }
-    live_count--;
+    count_live(-1);
     mem_free(buf);
 }
 

@@ -2,6 +2,8 @@
 /* Wraps malloc() so that tests can make it fail. */
 #include "base/mem.h"
 
+#include "base/hints.h"
+
 #include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +11,9 @@
 static _Thread_local uint64_t fail_countdown;
 static _Thread_local int fail_repeat;
 
-static int mem_must_fail(void)
+/* If this is inlined, GCC moves its lookup of thread-local storage up to paths that allocate
+ * nothing. */
+static NOINLINE int mem_must_fail(void)
 {
     if (fail_countdown == 0)
         return 0;

@@ -7,7 +7,6 @@
  * state of a wait allows a nested wait of the same thread. */
 #include "libpvm/common/lock.h"
 
-#include "base/hints.h"
 #include "base/list.h"
 #include "libpvm/common/clock.h"
 #include "libpvm/common/latch.h"
@@ -71,15 +70,11 @@ static struct lock_thread *thread_register(void)
     return this_thread;
 }
 
-/* If this is inlined, GCC looks the variable up before it tests LOCK_ALONE. */
-static NOINLINE struct lock_thread *thread_among_several(void)
-{
-    return this_thread ? this_thread : thread_register();
-}
-
 struct lock_thread *lock_thread(void)
 {
-    return LOCK_ALONE ? &main_thread : thread_among_several();
+    if (LOCK_ALONE)
+        return &main_thread;
+    return this_thread ? this_thread : thread_register();
 }
 
 /* Selects the calling thread in the client. A new thread starts in the main thread's context. */
