@@ -72,8 +72,7 @@ void holders_note(struct node *node, const struct message *command);
 /* Call after restoring a snapshot. */
 void holders_restored(struct node *node);
 
-/* TM_AWAIT_HALT: answered as soon as it is clear that the machine stays, with 1 if all daemons
- * enter their guests, else 0. */
+/* TM_AWAIT_HALT: answered as soon as it is clear that the machine stays. */
 task_handler await_halt_request;
 /* Appends the names of the detached runs, with blanks between them. */
 void holders_list_runs(const struct node *node, struct strbuf *names);

@@ -88,6 +88,11 @@ int pvmi_hold(void)
 
 enum outcome { STAYS, HAS_HALTED };
 
+static int await_halt(void)
+{
+    return task_done(api_request(&(struct message){.type = TM_AWAIT_HALT}));
+}
+
 static int release(int index)
 {
     if (!task_client() || !client_identity(task_client())->tid)
@@ -95,9 +100,13 @@ static int release(int index)
     const int marks = count_entries(HOLDERS_TEMPORARY);
     if (marks <= 0)
         return marks < 0 ? marks : drop(own_class(), index);
+    /* The halt may begin right after the drop. The daemon keeps our connection until its very end
+     * only if we have asked before. That is answered at once, since we still hold. */
+    if (await_halt() == PvmSysErr)
+        return PvmSysErr;
     int status = drop(own_class(), index);
     if (status >= 0)
-        status = task_done(api_request(&(struct message){.type = TM_AWAIT_HALT}));
+        status = await_halt();
     if (status < 0)
         return status == PvmSysErr ? HAS_HALTED : status;
     return STAYS;
