@@ -136,7 +136,7 @@ def test_where_udp_passes_no_ssh_stays_and_a_new_host_inherits_pvm_carry(make_si
     site.machine.env.update(PVM_CARRY="0", PVM_DPATH="")
     site.machine.start()
     site.add("north")  # it may become the master
-    assert pvmtest.variables_of(site.daemon("north"))["PVM_CARRY"] == "0"
+    assert "-s:carry=0" in pvmtest.words_of(site.daemon("north"))
     site.machine.halt()
     site.expect_empty(*HOSTS)
 
