@@ -140,7 +140,7 @@ def test_a_run_of_another_protocol_is_awaited_and_fetched_by_its_journal(desk):
     desk.sh("pvm runs s fetch", "", err="1 of 2 jobs")
     waiter, follower = desk.begin("pvm runs s wait"), desk.begin("pvm runs s follow")
     for order in "pause", "cancel", "resume", "remove --force":
-        said = desk.sh(f"pvm runs s {order}", status=255, err="pvm halt` on h0").err
+        said = desk.sh(f"pvm runs s {order}", status=255, err="pvm halt` on this computer").err
         assert "keeps its finished jobs" in said and "first collect" in said
     assert waiter.poll() is None and follower.poll() is None
     desk.go()
@@ -156,3 +156,15 @@ def test_after_the_advised_halt_such_a_run_resumes_with_this_release(desk):
     desk.go()
     desk.sh("pvm runs s resume >&2 && pvm runs s follow", "b\n")
     assert desk.read("starts") == "a\nb\nb\n"
+
+
+def test_waiting_for_a_paused_run_of_another_protocol_names_the_way_out(desk):
+    desk.start()
+    desk.sh("pvm run --detach --name s -j1 ./hold ::: a b")
+    desk.wait_for("a.on")
+    desk.sh("pvm runs s pause")
+    disguise(desk)
+    waiter = desk.begin("exec pvm runs s wait 2>said")
+    pvmtest.wait_until(lambda: "another release" in desk.sh("cat said || true").out, "the advice")
+    waiter.kill()
+    waiter.communicate()

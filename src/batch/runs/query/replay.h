@@ -17,7 +17,7 @@ struct replay {
     uint64_t start, end; /* offsets of the piece */
     uint64_t limit;      /* the end of the journal when the reader last caught up */
     int pause_ms;
-    bool has_told_pause, has_told_remark;
+    bool has_told_pause, has_told_remark, has_told_foreign;
 };
 
 enum replay_step { REPLAY_RECORD, REPLAY_PIECE_END, REPLAY_CAUGHT_UP, REPLAY_FAILED };
