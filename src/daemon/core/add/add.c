@@ -353,6 +353,8 @@ static bool start_beside(struct node *node, struct add_item *item, const char *o
         return false;
     if (!item->occupant)
         item->occupant = arena_format(&item->job->arena, "%s", occupant);
+    if (!item->code) /* an occupant that has said nothing may hold a job */
+        item->code = REASON_HOST_IS_BESIDE_JOB;
     str_format(name, sizeof(name), HOLDERS_BESIDE "%u", ++item->beside);
     mem_free(item->spec.vmid);
     item->spec.vmid = mem_strdup(name);
