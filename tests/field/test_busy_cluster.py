@@ -426,6 +426,7 @@ def test_nothing_changes_in_the_users_own_allocation(vm, slurm):
                      "'echo $SLURM_JOB_ID $SLURM_CPUS_ON_NODE $SLURM_EXACT' ::: a", "11 4 a\n").err
 
 
+@pytest.mark.faults
 def test_a_small_allocation_gets_no_more_jobs_than_it_has_processors(vm, slurm):
     large_request_waits(slurm, idle=1)
     vm.write("job", """

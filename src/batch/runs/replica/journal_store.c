@@ -182,7 +182,7 @@ static void adopt_job(void *self, struct remote *remote, struct record claim)
     struct job *job = NULL;
     if (entry && entry->state == CATALOG_OPEN && !entry->is_taken)
         queue_job(run, number);
-    if (catalog_can_adopt(run->catalog, number, (uint32_t)remote->id, position))
+    if (entry && catalog_can_adopt(run->catalog, number, (uint32_t)remote->id, position))
         job = dispatch_adopt(run->dispatch, remote, number);
     if (job) {
         job->position = position;
