@@ -53,16 +53,17 @@ static bool mark_owner(struct node *node, uint32_t tid)
     return task != NULL;
 }
 
-/* The owner of the new |child| may have ended while the spawn was under way. */
+/* The owner of the new |child| may have been killed while the spawn was under way. If it has ended
+ * in order, the processes that its tasks have left behind may go on spawning. */
 static void check_dependent(struct node *node, struct child *child, bool is_first_of_part)
 {
     const uint32_t owner = child->owned.owner;
     const struct host *host = host_by_tid(&node->hosts, owner);
     if (!host && unknown_host_may_join(node, owner))
         return;
-    if (!host || node_is_own_tid(node, owner))
+    if (host ? owner_was_killed(node, owner) : !node->was_deleted[tid_host_number(owner)])
         child_send_signal(node, child, -SIGNAL_KILL);
-    else if (is_first_of_part)
+    else if (host && !node_is_own_tid(node, owner) && is_first_of_part)
         send_about_owner(node, host->info.epoch, owner, false);
 }
 
@@ -284,7 +285,7 @@ void owner_message(struct node *node, uint64_t peer, const struct message *messa
     const uint32_t owner = message->dm_owner.owner;
     if (message->dm_owner.has_ended)
         kill_dependents(node, owner);
-    else if (!mark_owner(node, owner))
+    else if (!mark_owner(node, owner) && owner_was_killed(node, owner))
         send_about_owner(node, peer, owner, true);
 }
 

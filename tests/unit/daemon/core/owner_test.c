@@ -109,7 +109,7 @@ static void test_input_order(void)
     fake_destroy(fake);
 }
 
-static void test_end_with_owner(bool ends_tasks)
+static void test_end_with_owner(bool ends_tasks, bool is_killed)
 {
     struct fake *fake = fake_create("");
     struct fake_task *task = fake_machine(fake, 2), *other = fake_task(fake, 0, 77, 0);
@@ -117,11 +117,13 @@ static void test_end_with_owner(bool ends_tasks)
     fake->ignores_signals = true;
     spawn_for(fake, task, owner, 2);
     EQUAL(fake_child_of(fake, 1)->last_signal, 0, "tasks run while their owner lives");
+    if (!is_killed)
+        fake_request(fake, task, &(struct message){.type = TM_EXIT});
     fake_close(fake, task);
     spawn_for(fake, other, owner, 2);
     for (size_t i = 0; i < 4; i++)
-        EQUAL(fake_child_of(fake, i)->last_signal, ends_tasks ? -9 : 0,
-              "they end with it if it has asked for that, also if they start after its end");
+        EQUAL(fake_child_of(fake, i)->last_signal, ends_tasks && is_killed ? -9 : 0,
+              "they are killed with it if it has asked for that, also if they start later");
     fake_destroy(fake);
 }
 
@@ -151,8 +153,9 @@ static void test_record(void)
 
 int main(void)
 {
-    test_end_with_owner(true);
-    test_end_with_owner(false);
+    test_end_with_owner(true, true);
+    test_end_with_owner(true, false);
+    test_end_with_owner(false, true);
     test_record();
     test_numbers();
     test_descendants();
