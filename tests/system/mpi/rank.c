@@ -2,6 +2,7 @@
 /* A rank for the tests of `pvm mpirun`. Without an argument it prints the sum of all ranks. With
  * one, each rank writes a file, and rank 1 then fails in that way while the others wait for it. */
 #include <mpi.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,10 @@ static void fail(const char *way)
         abort();
     if (strcmp(way, "exit") == 0)
         _exit(0);
+    if (strcmp(way, "stay") == 0) {
+        signal(SIGTERM, SIG_IGN);
+        printf("%d\n", (int)getpid());
+    }
     pause();
 }
 

@@ -6,6 +6,7 @@ import pytest
 
 from mpi_tools import library_of, need
 from mpirun_programs import build_for_other_library, build_rank
+from processes import await_end
 from waiting import wait_until
 
 LOADER = """
@@ -47,6 +48,33 @@ def test_all_ranks_end_when_one_fails_and_that_one_is_named(vm, command, status,
     assert "last words\n" in done.out + done.err
 
 
+@pytest.mark.parametrize("setting, script", [
+    ("", "trap '' TERM; exec ./rank stay"),
+    ("", "trap '' TERM; ./rank stay & trap - TERM; wait"),
+    ("", "(trap '' TERM; exec sh -c 'echo; echo $$; exec sleep 999') & wait"),
+    ("SLURM_JOB_ID=1", "./rank stay; echo done")])
+def test_sigterm_ends_ranks_that_ignore_it(vm, setting, script):
+    build_rank(vm)
+    vm.write("script", script)
+    vm.start()
+    run = vm.begin(f"{setting} exec pvm mpirun -n {2 if 'rank' in script else 1} bash script")
+    pid = [run.stdout.readline() for _ in range(2)][1]
+    run.terminate()
+    vm.end(run, status=None, err="so they are killed")
+    await_end(int(pid))
+
+
+def test_ranks_in_a_slurm_job_have_time_until_a_second_signal(vm):
+    vm.write("script", "trap 'trap \"\" TERM; sleep 6; echo saved' TERM; echo up\n"
+             "sleep 999 & wait; sleep 999")
+    vm.start()
+    run = vm.begin("SLURM_JOB_ID=1 exec pvm mpirun -n 1 bash script")
+    for line in b"up\n", b"saved\n":
+        assert run.stdout.readline() == line
+        run.terminate()
+    vm.end(run, status=None, err="so they are killed")
+
+
 def test_ranks_do_not_wait_for_one_that_never_calls_mpi_init(vm):
     build_rank(vm)
     done = vm.sh("pvm mpirun -n 2 ./rank : -n 1 true", status=1)
@@ -66,6 +94,14 @@ def test_the_files_of_the_users_open_mpi_have_parameters(vm):
     vm.sh("PATH=$PWD/mpi/bin:$PATH pvm mpirun -am more -n 1 sh -c 'echo $A$B'", out="12\n")
     vm.sh("iconv -t UTF-16 more >wide && pvm mpirun --mca mca_base_param_files wide echo ran",
           out="", status=1, err="UTF-8")
+
+
+def test_parameters_that_cannot_take_effect_are_refused(vm):
+    vm.sh("pvm mpirun --mca orte_output_filename logs echo ran", out="", status=1,
+          err="also pass --mca orte_output_filename ''")
+    vm.write("hosts", "localhost\n")
+    vm.sh("pvm mpirun --detach --mca orte_default_hostfile $PWD/hosts echo ran", out="", status=1,
+          err="copy the default hostfile")
 
 
 def test_the_record_of_a_spawn_passes_through_a_resource_manager(vm):

@@ -98,6 +98,20 @@ def test_a_directory_above_the_limit_is_not_sent_unasked(vm, pair):
           err="--copy-folder")
 
 
+def test_an_unreadable_pvmignore_is_not_blamed_on_the_size(vm, pair):
+    done = vm.sh("echo a | iconv -t UTF-16 >.pvmignore && pvm mpirun --host north echo ran", out="",
+                 status=1, err="UTF-8")
+    assert "smaller" not in done.err
+
+
+def test_a_running_daemon_does_not_log_in_by_another_pvm_rsh(vm, pair):
+    vm.sh("pvm add north")
+    other = 'PVM_RSH="env $PVM_RSH" pvm mpirun --host'
+    vm.sh(f"{other} south echo ran", out="", status=1, err="PVM_VMID")
+    vm.sh(f"{other} north echo ran", out="ran\n")
+    vm.sh(f"PVM_VMID=own {other} south echo ran", out="ran\n")
+
+
 def test_x_sends_a_variable_that_describes_this_computer(vm, pair):
     vm.sh("DISPLAY=:7 pvm mpirun -H north:2 -n 1 -x DISPLAY sh -c 'echo 1$DISPLAY' : "
           "-n 1 sh -c 'echo 2$DISPLAY' | sort", out="1:7\n2\n")

@@ -48,6 +48,7 @@ enum {
     FIRST_ASK_MS = 6000, /* the same while none has ended, since asking may delay their output */
     ASK_MS_MAX = 60000,  /* without a failure they are asked ever more rarely */
     KILL_MS = 5000,      /* between SIGTERM and SIGKILL; also the patience with a reader then */
+    EARLY_MS = 300,      /* see plan_kill() */
     RECOVERY_MS = 5000,  /* after which a loss is reported before its recovery */
     SCHEDULER_MS = 1000, /* see pass_signal() */
     REPEAT_MS = 300,     /* timeout(1) sends each signal twice */
@@ -70,6 +71,8 @@ struct follower {
     bool has_input;    /* its end is not sent */
     bool has_failed;   /* input or output is incomplete */
     bool has_seen_repeat;
+    bool has_passed_end; /* the tasks were sent a signal that asks for their end */
+    bool is_patient;     /* Slurm may have sent it, and then decides how much time they get */
     bool awaits_marker;
     bool was_heard; /* a message has come since the last look for a prompt */
     int64_t heard_ms, asked_ms;
@@ -80,13 +83,30 @@ struct follower {
 
 /* ---- signals ---- */
 
+/* The SIGKILL comes a little early. It must reach what a wrapper has left behind before the daemon
+ * gives that up, which takes KILL_MS too (os/linger.h). */
+static void plan_kill(struct follower *follower)
+{
+    if (!follower->kill_ms)
+        follower->kill_ms = clock_monotonic_ms() + KILL_MS - EARLY_MS;
+}
+
 static void end_tasks(struct follower *follower, int number)
 {
     if (follower->owned.is_ending && number != SIGKILL)
         return;
     follower->owned.is_ending = true;
-    follower->kill_ms = clock_monotonic_ms() + KILL_MS;
     owned_signal(&follower->owned, number);
+    if (number == SIGKILL) {
+        ranks_kill(follower->ranks);
+        follower->kill_ms = 0;
+    }
+    plan_kill(follower);
+}
+
+static bool may_be_slurms(int number)
+{
+    return getenv("SLURM_JOB_ID") && number != SIGINT;
 }
 
 /* Plans to pass a signal on to the tasks. Slurm sends most signals to all processes of a job, and a
@@ -94,9 +114,8 @@ static void end_tasks(struct follower *follower, int number)
  * is delayed; if it came first, the tasks would get the signal twice. */
 static void pass_signal(struct follower *follower, int number, int64_t now_ms)
 {
-    const bool may_be_slurms = getenv("SLURM_JOB_ID") && number != SIGINT;
     if (!follower->pass_ms[number])
-        follower->pass_ms[number] = now_ms + (may_be_slurms ? SCHEDULER_MS : 0);
+        follower->pass_ms[number] = now_ms + (may_be_slurms(number) ? SCHEDULER_MS : 0);
 }
 
 static void take_signal(struct follower *follower, int number)
@@ -121,6 +140,7 @@ static void take_signal(struct follower *follower, int number)
             saver_give_up(saver);
         else
             saver_hurry(saver, true);
+        follower->is_patient = !follower->launch->end_signal && may_be_slurms(number);
         follower->launch->end_signal = follower->owned.sent_signal = number;
         pass_signal(follower, number, now_ms);
     }
@@ -135,6 +155,7 @@ static bool deliver_signal(struct follower *follower, int number)
     if (catch_asks_for_end(number) && saver_is_hurried(saver))
         return false;
     owned_signal(&follower->owned, number);
+    follower->has_passed_end |= catch_asks_for_end(number);
     return true;
 }
 
@@ -148,8 +169,14 @@ static void serve_signals(struct follower *follower)
             deliver_signal(follower, number))
             follower->pass_ms[number] = 0;
     }
-    if (follower->kill_ms && follower->kill_ms <= now_ms)
-        end_tasks(follower, SIGKILL);
+    if (follower->ranks && follower->has_passed_end &&
+        (!follower->is_patient || ranks_have_gap(follower->ranks)))
+        plan_kill(follower);
+    if (!follower->kill_ms || follower->kill_ms > now_ms)
+        return;
+    if (!follower->owned.is_ending)
+        out_explain("some ranks have not ended after the signal, so they are killed");
+    end_tasks(follower, SIGKILL);
 }
 
 /* ---- output ---- */
@@ -410,7 +437,7 @@ static int poll_sources(struct follower *follower, bool may_sleep)
         return -1;
     for (int i = 0; i < MIN_OF(count, SOCKETS_MAX); i++)
         polls[2 + i] = (struct pollfd){.fd = sockets[i], .events = POLLIN};
-    const int limit_ms = follower->was_heard ? PROMPT_MS : TURN_MS;
+    const int limit_ms = follower->was_heard || follower->kill_ms ? PROMPT_MS : TURN_MS;
     if (poll(polls, 2 + (nfds_t)MIN_OF(count, SOCKETS_MAX), may_sleep ? limit_ms : 0) <= 0)
         return 0;
     if (polls[0].revents)

@@ -8,7 +8,9 @@
 #include "console/common/out.h"
 #include "libpvm/private.h"
 #include "publish/host_table.h"
+#include "run/protocol/host_meaning.h"
 #include "run/util/text.h"
+#include "settings/settings.h"
 #include "wire/tid.h"
 
 #include <pvm3.h>
@@ -69,12 +71,36 @@ int job_hosts_start(const struct job_hosts *hosts, int argc, char **argv)
     return status;
 }
 
+/* A daemon logs in by the PVM_RSH with which it has started, so perhaps as another user. */
+static void check_login_command(struct job_hosts *hosts)
+{
+    const char *own = settings_text(SETTING_PVM_RSH);
+    const char *report = own ? inquire_quietly("settings", pvm_tidtohost(pvm_mytid())) : "";
+    bool differs = false;
+    FACTS_EACH(facts, report)
+        differs = !str_equal(own, facts_text(&facts, setting_name(SETTING_PVM_RSH), "ssh"));
+    for (size_t i = 0; differs && !hosts->is_refused && i < hosts->list.count; i++) {
+        struct host_meaning meaning;
+        if (hosts->list.hosts[i].kind != LISTED_NAMED)
+            continue;
+        host_meaning_ask(&hosts->list, i, &meaning);
+        hosts->is_refused = !meaning.tid;
+        if (hosts->is_refused)
+            out_explain("the running daemon would log in to %s without your PVM_RSH; set PVM_VMID "
+                        "to a new name, or unset PVM_RSH and write -S 'ssh OPTIONS HOST'",
+                        hosts->list.hosts[i].name.text);
+    }
+}
+
 void job_hosts_add(struct job_hosts *hosts, bool is_new)
 {
     if (!job_hosts_are_named(hosts))
         return;
     const int report = pvm_setopt(PvmAutoErr, 0);
-    if (named_hosts_await_turn())
+    const bool has_turn = named_hosts_await_turn();
+    if (has_turn && !is_new && !hosts->users_host)
+        check_login_command(hosts);
+    if (has_turn && !hosts->is_refused)
         named_hosts_add(&hosts->named, is_new);
     pvm_setopt(PvmAutoErr, report);
     hostfiles_close(&hosts->files); /* now, or a killed job would leave the temporary file */

@@ -216,6 +216,10 @@ static const char *find_detach_problem(const struct mpirun *mpirun, const struct
     if (mpirun->hosts.names_own && job_hosts_name_others(hosts))
         return "this computer may be closed, so it can have no rank; leave it out of the hosts";
     ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
+        if (program->hostfiles.length + program->lines.length == 0 &&
+            detach_leaves_folder(mpirun->command.default_hostfile))
+            return "only this directory is copied; copy the default hostfile into it, and name it "
+                   "by --hostfile with a relative path";
         WORDS_EACH(path, &program->hostfiles)
             if (detach_leaves_folder(path))
                 return "only this directory is copied; move the hostfile into it, and use a "

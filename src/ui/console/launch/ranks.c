@@ -11,6 +11,8 @@
 #include "settings/settings.h"
 #include "system/clock.h"
 
+#include <signal.h>
+
 enum {
     TAG_GONE = RANKS_TAG_ABORT + 1,
     /* The status of a rank, which explains its end better, comes a little after that notice. */
@@ -29,7 +31,7 @@ struct ranks {
     int waiting_count, running_count;
     struct map by_tid; /* the rank of each running program, plus 1 */
     int broken;        /* the first rank whose program has ended too early, or NO_RANK */
-    int64_t broken_ms;
+    int64_t broken_ms; /* 0 = there has been none */
 };
 
 struct ranks *ranks_create(struct owned *owned)
@@ -113,10 +115,28 @@ void ranks_check(struct ranks *ranks)
         check_absent(ranks);
 }
 
+bool ranks_have_gap(const struct ranks *ranks)
+{
+    return ranks->broken_ms != 0;
+}
+
+void ranks_kill(const struct ranks *ranks)
+{
+    for (int rank = 0; ranks && rank < ranks->owned->count; rank++) {
+        const struct rank *item = &ranks->items[rank];
+        if (item->running_tid || item->waiting_tid)
+            pvm_sendsig(item->running_tid ? item->running_tid : item->waiting_tid, SIGKILL);
+    }
+}
+
 bool ranks_are_settled(const struct ranks *ranks)
 {
-    return !ranks || is_decided(ranks->owned) ||
-           (ranks->running_count == 0 && ranks->broken == NO_RANK);
+    if (!ranks)
+        return true;
+    const struct owned *owned = ranks->owned;
+    if (ranks->running_count > 0 && (owned->is_ending || owned->launch->end_signal))
+        return false;
+    return is_decided(owned) || (ranks->running_count == 0 && ranks->broken == NO_RANK);
 }
 
 /* ---- messages ---- */

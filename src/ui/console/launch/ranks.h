@@ -16,7 +16,12 @@ void ranks_destroy(struct ranks *ranks);
 bool ranks_handle(struct ranks *ranks, int tag, int source);
 /* Call in each turn of the loop, after its messages. */
 void ranks_check(struct ranks *ranks);
-/* False while it is open whether a rank has finished MPI_Finalize(). */
+/* True once the MPI program of a rank has ended without MPI_Finalize(). |ranks| is not NULL. */
+bool ranks_have_gap(const struct ranks *ranks);
+/* Kills the MPI programs, which may have outlived their scripts or left their process groups. */
+void ranks_kill(const struct ranks *ranks);
+/* False while it is open whether a rank has finished MPI_Finalize(), or while an MPI program that
+ * is to end still runs. */
 bool ranks_are_settled(const struct ranks *ranks);
 
 #endif

@@ -11,6 +11,8 @@
 
 #define BLANKS " \t"
 #define PLACE_REMEDY "place the ranks with --host and --map-by"
+#define AGENT_REMEDY                                                                               \
+    "write -S 'ssh OPTIONS HOST', or for another program set PVM_RSH, and PVM_VMID to a new name"
 /* These two are no MCA parameters, but are treated as such. */
 #define PARAMETER_TIMEOUT "MPIEXEC_TIMEOUT"
 #define PARAMETER_VARIABLE "x" /* a line -x NAME=VALUE in a file; all of them count */
@@ -253,8 +255,9 @@ static void apply_row(const struct row *row, struct parameter found, struct appl
     row->take(&applier);
     if (applier.problem.length > 0)
         text_fail(applier.is_about_logins ? &applier.command->login_refusal : error,
-                  "%s sets %s to \"%s\", but %s. To set it aside, pass --mca %s ''", found.source,
-                  found.name, found.value, applier.problem.text, found.name);
+                  "%s sets %s to \"%s\", but %s. While it stays there, also pass --mca %s '' to "
+                  "set it aside",
+                  found.source, found.name, found.value, applier.problem.text, found.name);
     strbuf_fini(&applier.problem);
 }
 
