@@ -55,8 +55,8 @@ struct launch {
     struct launch_part *parts; /* NULL = this form was not used */
     size_t part_count;
     struct launch_policy policy;
-    const char *count;     /* of all tasks, as the user has written it; NULL = not given */
     bool has_ranks;        /* the tasks are those of base/ranks.h */
+    const char *count;     /* of all tasks, as the user has written it; NULL = not given */
     struct mpirun *mpirun; /* places them; NULL = the slots of |hosts| do */
     /* After it has placed them: */
     struct strbuf rank_hosts; /* the names of their hosts and of this one, each after a blank */
@@ -65,12 +65,12 @@ struct launch {
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
     const char *input_path; /* NULL = standard input */
-    bool detaches, is_in_detached_copy;
     const char *name;
     struct strbuf job_options;  /* word list: those that --detach passes on as they are */
     char **job_arguments;       /* all words after the first program */
     const char *detach_problem; /* NULL, or why --detach cannot work */
-    bool may_lack_hosts;        /* the tasks have run before, so a missing host counts as lost */
+    bool detaches, is_in_detached_copy;
+    bool may_lack_hosts; /* the tasks have run before, so a missing host counts as lost */
     bool checks_restart;
     const char *check_commits;   /* NULL = the default */
     struct strbuf check_ignored; /* word list */
@@ -84,12 +84,12 @@ struct launch {
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */
     struct strbuf folders;   /* then the table in the record of the owner */
-    bool has_labels;
-    bool has_tags; /* the labels are those of Open MPI */
+    struct strbuf input;     /* read from standard input; under --restart all so far */
     int rerun_count;
+    bool has_labels;
+    bool has_tags;        /* the labels are those of Open MPI */
     bool has_read_input;  /* up to its end */
     bool has_loss;        /* after follow(): under --restart, the tasks must start again */
-    struct strbuf input;  /* read from standard input; under --restart all so far */
     bool has_lost_daemon; /* while tasks ran */
     bool is_cut_off;      /* a signal came while the host had no majority; calls would wait */
     /* Of the present start, for console/launch/allocations.h. */
