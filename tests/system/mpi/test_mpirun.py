@@ -48,27 +48,25 @@ def test_all_ranks_end_when_one_fails_and_that_one_is_named(vm, command, status,
     assert "last words\n" in done.out + done.err
 
 
-@pytest.mark.parametrize("setting, script", [
-    ("", "trap '' TERM; exec ./rank stay"),
-    ("", "trap '' TERM; ./rank stay & trap - TERM; wait"),
-    ("", "(trap '' TERM; exec sh -c 'echo; echo $$; exec sleep 999') & wait"),
-    ("SLURM_JOB_ID=1", "./rank stay; echo done")])
-def test_sigterm_ends_ranks_that_ignore_it(vm, setting, script):
+@pytest.mark.parametrize("script", [
+    "./rank stay; echo done", "trap '' TERM; ./rank stay & trap - TERM; wait",
+    "(trap '' TERM; exec sh -c 'echo; echo $$; exec sleep 999') & wait"])
+def test_sigterm_ends_programs_that_outlive_their_script(vm, script):
     build_rank(vm)
     vm.write("script", script)
     vm.start()
-    run = vm.begin(f"{setting} exec pvm mpirun -n {2 if 'rank' in script else 1} bash script")
+    run = vm.begin(f"exec pvm mpirun -n {2 if 'rank' in script else 1} bash script")
     pid = [run.stdout.readline() for _ in range(2)][1]
     run.terminate()
     vm.end(run, status=None, err="so they are killed")
     await_end(int(pid))
 
 
-def test_ranks_in_a_slurm_job_have_time_until_a_second_signal(vm):
+def test_ranks_have_time_to_save_until_a_second_signal(vm):
     vm.write("script", "trap 'trap \"\" TERM; sleep 6; echo saved' TERM; echo up\n"
              "sleep 999 & wait; sleep 999")
     vm.start()
-    run = vm.begin("SLURM_JOB_ID=1 exec pvm mpirun -n 1 bash script")
+    run = vm.begin("exec pvm mpirun -n 1 bash script")
     for line in b"up\n", b"saved\n":
         assert run.stdout.readline() == line
         run.terminate()

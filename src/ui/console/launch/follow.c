@@ -72,7 +72,7 @@ struct follower {
     bool has_failed;   /* input or output is incomplete */
     bool has_seen_repeat;
     bool has_passed_end; /* the tasks were sent a signal that asks for their end */
-    bool is_patient;     /* Slurm may have sent it, and then decides how much time they get */
+    bool is_patient;     /* it was the first, so a handler may be saving their work */
     bool awaits_marker;
     bool was_heard; /* a message has come since the last look for a prompt */
     int64_t heard_ms, asked_ms;
@@ -104,18 +104,14 @@ static void end_tasks(struct follower *follower, int number)
     plan_kill(follower);
 }
 
-static bool may_be_slurms(int number)
-{
-    return getenv("SLURM_JOB_ID") && number != SIGINT;
-}
-
 /* Plans to pass a signal on to the tasks. Slurm sends most signals to all processes of a job, and a
  * daemon or agent drops the console's copy if it has got Slurm's (os/child.h). So in a job the copy
  * is delayed; if it came first, the tasks would get the signal twice. */
 static void pass_signal(struct follower *follower, int number, int64_t now_ms)
 {
+    const bool may_be_slurms = getenv("SLURM_JOB_ID") && number != SIGINT;
     if (!follower->pass_ms[number])
-        follower->pass_ms[number] = now_ms + (may_be_slurms(number) ? SCHEDULER_MS : 0);
+        follower->pass_ms[number] = now_ms + (may_be_slurms ? SCHEDULER_MS : 0);
 }
 
 static void take_signal(struct follower *follower, int number)
@@ -140,7 +136,7 @@ static void take_signal(struct follower *follower, int number)
             saver_give_up(saver);
         else
             saver_hurry(saver, true);
-        follower->is_patient = !follower->launch->end_signal && may_be_slurms(number);
+        follower->is_patient = !follower->launch->end_signal;
         follower->launch->end_signal = follower->owned.sent_signal = number;
         pass_signal(follower, number, now_ms);
     }
