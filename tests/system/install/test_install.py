@@ -111,9 +111,10 @@ def test_no_two_names_differ_only_in_case(prefix):
     assert sorted(names) == sorted(set(names))
 
 
-def test_modules_have_their_folder_and_a_link_where_programs_of_0_1_0_look(build, libraries):
-    for module in build.lib.glob("libpvm3?*.so"):
-        assert (libraries / module.name).resolve(True) == libraries.resolve() / "pvm3" / module.name
+def test_modules_have_their_own_directory(build, libraries):
+    modules = {path.name for path in build.lib.glob("pvm3/libpvm3?*.so")}
+    assert modules and modules == {path.name for path in libraries.glob("pvm3/libpvm3?*.so")}
+    assert not list(libraries.glob("libpvm3?*.so"))
 
 
 def test_the_installed_console_starts_the_installed_daemon(user, prefix):
