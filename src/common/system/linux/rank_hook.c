@@ -102,7 +102,7 @@ static int add_overridden(struct dl_phdr_info *object, size_t size_bytes, void *
 /* If the second start fails, the program goes on with Open MPI, whose MPI_Init() then fails. */
 static void preload_ours(char **argv)
 {
-    static char list[LIST_BYTES];
+    static char list[LIST_BYTES], **words;
     char program[PATH_MAX];
     const char *earlier = getenv(RANK_HOOK_PRELOAD), *given = getenv("LD_PRELOAD");
     if (!earlier && given) {
@@ -111,7 +111,7 @@ static void preload_ours(char **argv)
         if (strcmp(list, given) == 0 || setenv(RANK_HOOK_PRELOAD, given, 1) < 0)
             return;
         setenv("LD_PRELOAD", list, 1);
-        char **words = is_started_by_loader() ? read_command_line() : argv;
+        words = is_started_by_loader() ? read_command_line() : argv;
         if (words)
             execv(read_link(OWN_PROGRAM, program, sizeof(program)), words);
         earlier = getenv(RANK_HOOK_PRELOAD);
