@@ -45,7 +45,7 @@ static int maps(const char *name)
     int count = 0;
     FILE *file = fopen("/proc/self/maps", "r");
     while (file && fgets(row, sizeof(row), file))
-        count += strstr(row, name) != NULL;
+        count += strrchr(row, '/') && strstr(strrchr(row, '/'), name);
     if (file)
         fclose(file);
     return count;
