@@ -82,7 +82,7 @@ bool run_client_is_foreign(const struct run_client *client)
 /* Any daemon of the machine takes the order, and other hosts may lack `pvm` in their PATH. */
 static void describe_halt(const struct run_client *client, struct strbuf *text)
 {
-    const char *machine = client->found.locator.machine;
+    const char *machine = client->found.locator.machine, *host = run_client_host(client);
     text_addf(text, "run `%s%s%spvm halt` ", *machine ? "PVM_VMID=" : "", machine,
               *machine ? " " : "");
     ARRAY_EACH(endpoint, client->endpoints, client->count) {
@@ -91,7 +91,7 @@ static void describe_halt(const struct run_client *client, struct strbuf *text)
             return;
         }
     }
-    text_addf(text, "on %s, where a copy of PVM has it in ~/.local/bin", run_client_host(client));
+    text_addf(text, "on %s, where a copy of PVM has it in ~/.local/bin", host);
 }
 
 void run_client_explain_foreign(const struct run_client *client, struct strbuf *text)

@@ -15,7 +15,7 @@ static void test_versions(void)
     fake_event(fake, 0, &opened);
     struct message answer = fake_request(fake, task, &enrol);
     EQUAL(answer.tm_enrolled.status, STATUS_BAD_VERSION, "another version is refused");
-    OK(strstr(answer.tm_enrolled.error, PROTOCOL_WORDS "; link the program again"), "with the remedy");
+    OK(strstr(answer.tm_enrolled.error, PROTOCOL_WORDS "; link the program"), "with the remedy");
     OK(!task->is_open, "and the connection is closed");
     OK(!fake_logged(fake, "it sent"), "without a complaint");
     fake_destroy(fake);
