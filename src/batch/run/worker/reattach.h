@@ -14,8 +14,8 @@ struct reattach {
     struct locator locator; /* name, id and term; the id 0 = the run is not detached */
     struct retention retention;
     struct map repeated; /* set: the jobs of which it has got a second or later attempt */
-    uint64_t lost_us; /* when the gateway has ended */
-    uint64_t look_us; /* when reattach_look() is due */
+    uint64_t lost_us;    /* when the gateway has ended */
+    uint64_t look_us;    /* when reattach_look() is due */
 };
 
 /* Before the worker joins. A PVM status. */

@@ -26,7 +26,7 @@ struct staged_folder {
     struct strbuf failure; /* they cannot come; the caller stops the run, and clears this */
     struct strbuf progress;
     uint64_t announced_bytes; /* REQUEST_ANNOUNCE; 0 once the directory has come */
-    struct map pushes; /* by the number of their next request */
+    struct map pushes;        /* by the number of their next request */
 };
 
 struct folder_supplier staged_folder_supplier(struct staged_folder *folder);
