@@ -12,6 +12,7 @@
 
 #include "base/each.h"
 #include "base/hash.h"
+#include "base/json.h"
 
 #include <inttypes.h>
 
@@ -29,26 +30,10 @@ static void end_timeline(struct trc_writer *writer)
 
 /* ---- JSON ---- */
 
-static void write_text(struct strbuf *text, const char *value)
-{
-    strbuf_add(text, "\"", 1);
-    for (const unsigned char *at = (const unsigned char *)value; *at;) {
-        const size_t length = str_utf8_length((const char *)at);
-        if (*at == '"' || *at == '\\')
-            strbuf_addf(text, "\\%c", *at);
-        else if (*at < 0x20 || length == 0)
-            strbuf_addf(text, "\\u%04x", *at);
-        else
-            strbuf_add(text, (const char *)at, length);
-        at += length ? length : 1;
-    }
-    strbuf_add(text, "\"", 1);
-}
-
 static void write_value(struct strbuf *text, const struct trc_field *field, int i)
 {
     if (field->type == TRC_TEXT)
-        write_text(text, field->texts[i]);
+        json_add_text(text, field->texts[i]);
     else if (field->type != TRC_FLOAT && field->type != TRC_DOUBLE)
         strbuf_addf(text, "%lld", field->ints[i]);
     else if (field->reals[i] - field->reals[i] == 0) /* JSON has no infinity */
@@ -63,7 +48,7 @@ static void write_arguments(struct strbuf *text, const struct trc_event *event)
     for (int i = 0; i < event->field_count; i++) {
         const struct trc_field *field = &event->fields[i];
         strbuf_addf(text, "%s", i > 0 ? "," : "");
-        write_text(text, field->text);
+        json_add_text(text, field->text);
         strbuf_addf(text, field->is_array ? ":[" : ":");
         for (int value = 0; value < field->count; value++) {
             strbuf_addf(text, "%s", value > 0 ? "," : "");
@@ -80,7 +65,7 @@ static void begin_entry(struct trc_writer *writer, const char *phase, const char
     struct strbuf *text = &writer->text;
     strbuf_addf(text, "%s\n{\"ph\":\"%s\",\"pid\":%d,\"tid\":%d,\"name\":",
                 writer->is_begun ? "," : "", phase, tid >> HOST_SHIFT & HOST_MASK, tid);
-    write_text(text, name);
+    json_add_text(text, name);
     writer->is_begun = true;
 }
 
@@ -162,7 +147,7 @@ static void write_label(struct trc_writer *writer, const char *what, int tid, co
         str_copy(text, sizeof(text), label);
     begin_entry(writer, "M", what, tid);
     strbuf_addf(&writer->text, ",\"args\":{\"name\":");
-    write_text(&writer->text, text);
+    json_add_text(&writer->text, text);
     strbuf_addf(&writer->text, "}}");
 }
 

@@ -93,7 +93,7 @@ static void test_texts(void)
     trc_write_end(writer);
 #define ENTRY                                                                                      \
     "\n{\"ph\":\"i\",\"pid\":1,\"tid\":262145,\"name\":\"output\",\"ts\":5,\"s\":\"t\",\"args\":"  \
-    "{\"said\":\"a\\\"\\\\\\u000a\xc3\xa4\\u00ff\\u00e0\\u0080\\u0080\"}}"
+    "{\"said\":\"a\\\"\\\\\\n\xc3\xa4\\ufffd\\ufffd\\ufffd\\ufffd\"}}"
     SAME_TEXT(trc_writer_take(writer, &length), "{\"traceEvents\":[" ENTRY "," ENTRY "\n]}\n",
               "quotes, lines, UTF-8, and what is none");
     trc_writer_destroy(writer);
