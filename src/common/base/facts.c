@@ -6,12 +6,6 @@
 
 #include <stdlib.h>
 
-void facts_init(struct facts *facts)
-{
-    facts->count = 0;
-    arena_init(&facts->texts);
-}
-
 void facts_fini(struct facts *facts)
 {
     arena_fini(&facts->texts);

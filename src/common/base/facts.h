@@ -22,7 +22,6 @@ struct facts {
     for (struct facts name = {.rest = (report)}; name.rest; facts_fini(&name), name.rest = NULL)   \
         while (facts_next(&name, &name.rest))
 
-void facts_init(struct facts *facts);
 void facts_fini(struct facts *facts);
 /* Reads the record at *|at| and advances the pointer. Returns false at the end. */
 bool facts_next(struct facts *facts, const char **at);
