@@ -140,7 +140,7 @@ def test_a_run_of_another_protocol_is_awaited_and_fetched_by_its_journal(desk):
     desk.sh("pvm runs s fetch", "", err="1 of 2 jobs")
     waiter, follower = desk.begin("pvm runs s wait"), desk.begin("pvm runs s follow")
     for order in "pause", "cancel", "resume", "remove --force":
-        said = desk.sh(f"pvm runs s {order}", status=255, err="pvm halt` on this computer").err
+        said = desk.sh(f"pvm runs s {order}", status=255, err="pvm halt` on h0").err
         assert "keeps its finished jobs" in said and "first collect" in said
     assert waiter.poll() is None and follower.poll() is None
     desk.go()

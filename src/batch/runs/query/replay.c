@@ -110,25 +110,18 @@ bool replay_goes_on(const struct replay *replay)
            !catalog_is_over(&replay->catalog);
 }
 
-/* Such a run may be waiting for an order that this release cannot give. */
-static void explain_foreign_wait(struct replay *replay)
-{
-    struct strbuf text = {0};
-    predecessors_describe(&replay->catalog.predecessors, replay->client->name, &text);
-    if (replay->catalog.is_paused || text.length > 0) {
-        text_cut(&text, 0);
-        run_client_explain_foreign(replay->client, &text);
-        fprintf(stderr, "pvm run: %s\n", strbuf_text(&text));
-        replay->has_told_foreign = true;
-    }
-    strbuf_fini(&text);
-}
-
 void replay_explain(struct replay *replay, struct strbuf *error)
 {
     struct run_client *client = replay->client;
-    if (!replay->has_told_foreign && run_client_is_foreign(client))
-        explain_foreign_wait(replay);
+    /* A run of another release may be waiting for an order that this one cannot give. */
+    if (!replay->has_told_foreign && run_client_is_foreign(client) &&
+        (replay->catalog.is_paused || replay->catalog.note.length > 0)) {
+        struct strbuf text = {0};
+        run_client_explain_foreign(client, &text);
+        fprintf(stderr, "pvm run: %s\n", strbuf_text(&text));
+        strbuf_fini(&text);
+        replay->has_told_foreign = true;
+    }
     if (replay->catalog.is_paused && !replay->has_told_pause)
         fprintf(stderr, "pvm run: %s is paused; waiting for `pvm runs %s resume`\n", client->name,
                 client->name);

@@ -79,33 +79,19 @@ bool run_client_is_foreign(const struct run_client *client)
     return client->found.finding == FOUND_BUSY && state == DAEMON_FOREIGN;
 }
 
-/* Any daemon of the machine takes the order, and other hosts may lack `pvm` in their PATH. */
-static void describe_halt(const struct run_client *client, struct strbuf *text)
-{
-    const char *machine = client->found.locator.machine, *host = run_client_host(client);
-    text_addf(text, "run `%s%s%spvm halt` ", *machine ? "PVM_VMID=" : "", machine,
-              *machine ? " " : "");
-    ARRAY_EACH(endpoint, client->endpoints, client->count) {
-        if (!*endpoint->host && endpoint->daemon == DAEMON_FOREIGN) {
-            text_addf(text, "on this computer");
-            return;
-        }
-    }
-    text_addf(text, "on %s, where a copy of PVM has it in ~/.local/bin", host);
-}
-
 void run_client_explain_foreign(const struct run_client *client, struct strbuf *text)
 {
-    struct strbuf halt = {0};
-    describe_halt(client, &halt);
+    const char *machine = client->found.locator.machine;
     text_fail(text,
               "%s is in a virtual machine of another release, which takes no orders from this one; "
-              "`pvm runs %s wait` and `fetch` still work. To end that machine, %s. The run keeps "
-              "its finished jobs, and you can then resume or remove it with this release. The halt "
-              "also interrupts the other runs there, and destroys the results of Python jobs "
-              "without store=, so first collect those with the Python package that started them",
-              client->name, client->name, strbuf_text(&halt));
-    strbuf_fini(&halt);
+              "`pvm runs %s wait` and `fetch` still work. To end that machine, run `%s%s%spvm "
+              "halt` on %s or any other of its hosts; a host without PVM has the command in "
+              "~/.local/bin. The run keeps its finished jobs, and you can then resume or remove it "
+              "with this release. The halt also interrupts the other runs there, and destroys the "
+              "results of Python jobs without store=, so first collect those with the Python "
+              "package that started them",
+              client->name, client->name, *machine ? "PVM_VMID=" : "", machine, *machine ? " " : "",
+              run_client_host(client));
 }
 
 static bool is_better(const struct found *a, const struct found *b)
