@@ -11,6 +11,7 @@
 
 #include "collective/plan.h"
 #include "datatype/op.h"
+#include "datatype/strips.h"
 
 struct region {
     char *items;
@@ -56,7 +57,7 @@ static inline size_t region_bytes(struct region region)
 /* The |count| items from number |first| on. */
 static inline struct region region_part(struct region region, size_t first, size_t count)
 {
-    return (struct region){region.items + (ptrdiff_t)first * region.type->extent, count,
+    return (struct region){address_at(region.items, (ptrdiff_t)first * region.type->extent), count,
                            region.type};
 }
 

@@ -3,6 +3,7 @@
  * memory and results after each epoch. A part has one slot for each origin, and a last one into
  * which all accumulate, so that MPI defines every result. */
 #include <mpi.h>
+#include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -55,7 +56,8 @@ static void access_target(int target, MPI_Op common_op, int has_request)
     const int count = 1 + draw(&own_state, slot_length / 3 - 1), shift = draw(&own_state, 3);
     const int slot = deed == ADD_TO_COMMON ? ranks : rank;
     const MPI_Aint at = bases[target] + (MPI_Aint)sizeof(int) * (slot * slot_length + shift) / unit;
-    int *in = operands + target * slot_length, *out = results + target * slot_length;
+    const ptrdiff_t offset = (ptrdiff_t)target * slot_length;
+    int *in = operands + offset, *out = results + offset;
     /* Open MPI 4.1 crashes in a long accumulating call with gaps. */
     const int shapes = deed > GET && count > 1000 ? 1 : 4;
     MPI_Datatype own = draw_type(count, shapes), far = draw_type(count, shapes);
@@ -81,6 +83,7 @@ static void access_target(int target, MPI_Op common_op, int has_request)
         MPI_Raccumulate(in, 1, own, target, at, 1, far, op, win, &request);
     else
         MPI_Accumulate(in, 1, own, target, at, 1, far, op, win);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): the request may be null */
     MPI_Wait(&request, MPI_STATUS_IGNORE);
     MPI_Type_free(&own);
     MPI_Type_free(&far);

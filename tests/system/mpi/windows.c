@@ -79,7 +79,7 @@ static void passive(void)
             MPI_Accumulate(&one, 1, MPI_LONG, 0, 0, 1, MPI_LONG, MPI_SUM, win);
             MPI_Win_unlock(0, win);
         }
-        while (rank == 0 && *(volatile long *)cells < (ranks - 1) * ROUNDS)
+        while (rank == 0 && *(volatile long *)cells < (long)(ranks - 1) * ROUNDS)
             sched_yield();
         MPI_Win_free(&win);
     }
@@ -102,6 +102,7 @@ static void moving(void)
     }
     if (rank < 2)
         MPI_Win_unlock(0, win);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): the request may be null */
     MPI_Wait(&request, MPI_STATUS_IGNORE);
     MPI_Win_free(&win);
 }
@@ -114,7 +115,7 @@ static void pairs(void)
         double value;
         int index, padding;
     } own[COUNT], *all;
-    open_window(0, 2 * COUNT);
+    open_window(0, 2 * (size_t)COUNT);
     all = (void *)cells;
     for (int i = 0; i < COUNT; i++)
         own[i] = (struct pair){i % ranks == rank ? 2 : 1, rank, -1};
@@ -189,7 +190,7 @@ static void threads(void)
     MPI_Win_unlock_all(win);
     MPI_Barrier(WORLD);
     MPI_Allreduce(cells, &sum, 1, MPI_LONG, MPI_SUM, WORLD);
-    EXPECT(sum == ranks * THREADS * ROUNDS);
+    EXPECT(sum == (long)ranks * THREADS * ROUNDS);
     MPI_Win_free(&win);
 }
 
