@@ -164,7 +164,7 @@ def test_waiting_for_a_paused_run_of_another_protocol_names_the_way_out(desk):
     desk.wait_for("a.on")
     desk.sh("pvm runs s pause")
     disguise(desk)
-    waiter = desk.begin("exec pvm runs s wait 2>said")
+    waiter = desk.begin("pvm runs s wait 2>said")
     pvmtest.wait_until(lambda: "another release" in desk.sh("cat said || true").out, "the advice")
     waiter.kill()
     waiter.communicate()
