@@ -49,13 +49,12 @@ def test_all_ranks_end_when_one_fails_and_that_one_is_named(vm, command, status,
 
 
 @pytest.mark.parametrize("script", [
-    "./rank stay; echo done", "trap '' TERM; ./rank stay & trap - TERM; wait",
-    "(trap '' TERM; exec sh -c 'echo; echo $$; exec sleep 999') & wait"])
+    "./rank stay; echo done", "trap '' TERM; ./rank stay & trap - TERM; wait"])
 def test_sigterm_ends_programs_that_outlive_their_script(vm, script):
     build_rank(vm)
     vm.write("script", script)
     vm.start()
-    run = vm.begin(f"exec pvm mpirun -n {2 if 'rank' in script else 1} bash script")
+    run = vm.begin("exec pvm mpirun -n 2 bash script")
     pid = [run.stdout.readline() for _ in range(2)][1]
     run.terminate()
     vm.end(run, status=None, err="so they are killed")

@@ -166,7 +166,7 @@ static void serve_signals(struct follower *follower)
             follower->pass_ms[number] = 0;
     }
     if (follower->ranks && follower->has_passed_end &&
-        (!follower->is_patient || ranks_have_gap(follower->ranks)))
+        (!follower->is_patient || ranks_have_gap(follower->ranks) || follower->owned.living == 0))
         plan_kill(follower);
     if (!follower->kill_ms || follower->kill_ms > now_ms)
         return;
