@@ -166,5 +166,5 @@ def test_waiting_for_a_paused_run_of_another_protocol_names_the_way_out(desk):
     disguise(desk)
     waiter = desk.begin("pvm runs s wait 2>said")
     pvmtest.wait_until(lambda: "another release" in desk.sh("cat said || true").out, "the advice")
-    waiter.kill()
-    waiter.communicate()
+    desk.sh("pvm halt")
+    assert desk.end(waiter, status=None).status != 0
