@@ -17,7 +17,7 @@
 /* All live parts of a virtual machine have this number: daemons, node agents, libraries and
  * workers. Raise it when anything that they exchange changes (docs/dev/protocol.md, "The number").
  * The build reads this line. */
-#define PROTOCOL_VERSION 15
+#define PROTOCOL_VERSION 16
 
 /* |could_meet| of TM_BARRIER. */
 enum { WIRE_MEETS_IN_MEMORY = 1 };
