@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides whether programs on other hosts have got the user's version of each file, and whether
+ * their results reach her (pvm-files(7), "The rule").
+ *
+ *     her computer                          a host that lacks some of her files
+ *     judge_brief()      ---- brief ---->   witness_open()
+ *     judge_evidence()   <-- evidence ---   witness_testify(), from the record of run/watch
+ *
+ * Both are plain bytes, which each door carries in its own way. Several pieces of evidence may be
+ * joined. A witness reports most facts only once, so a door delivers all evidence, also that of a
+ * cancelled job, and before any result that the host sends later. All calls block.
+ */
+#ifndef RUN_VERDICT_JUDGE_H
+#define RUN_VERDICT_JUDGE_H
+
+#include "run/util/text.h"
+
+/* It chooses the words of a remedy. */
+enum verdict_door { DOOR_JOBS, DOOR_TASKS, DOOR_RANKS, DOOR_CALLS };
+
+struct judge_plan {
+    enum verdict_door door;
+    const char *directory;         /* the real path of her working directory */
+    const struct strbuf *per_host; /* a word list of patterns; may be nullptr */
+    bool keeps_own_packages;       /* Python's packages are not compared */
+    bool is_detached;              /* the brief must also serve judge_open_away() */
+};
+
+/* The graver one is greater. */
+enum verdict {
+    VERDICT_GOOD,
+    VERDICT_BAD_READ, /* the work may be right on another host */
+    VERDICT_BAD       /* the command fails, and its files still come back */
+};
+
+/* Begins as zeros, and may gather several judgements. */
+struct findings {
+    bool has_bad_read, has_other; /* both may hold */
+    /* A word list of at most a few sentences without a subject, such as "read ~/k.txt on north,
+     * which differs from yours; send yours with ...". The door puts "job 3 " or the like before. */
+    struct strbuf messages;
+    struct strbuf deferred; /* the evidence that only her computer can judge */
+};
+
+struct judge;
+
+/* On her computer, before the first program starts. */
+struct judge *judge_open(const struct judge_plan *plan);
+/* For a detached run, from the stored |brief|. On its controller the judge decides what it can, and
+ * defers the rest. With |is_at_home| it judges such deferred evidence. nullptr if |brief| is
+ * damaged. */
+struct judge *judge_open_away(struct rd brief, bool is_at_home);
+/* Accepts nullptr. */
+void judge_close(struct judge *judge);
+
+/* It has no secret, and may be stored. */
+const struct strbuf *judge_brief(const struct judge *judge);
+/* Adds to |findings|, and returns the verdict on this |evidence|. If both kinds are found it is
+ * VERDICT_BAD_READ, because the work may then be right elsewhere. */
+enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evidence,
+                            struct findings *findings);
+void findings_fini(struct findings *findings);
+
+#endif

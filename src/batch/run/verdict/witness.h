@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Turns the record of what programs have used on this host into the evidence of
+ * run/verdict/judge.h. It leaves out what is plainly the host's own, and what it has reported
+ * before, so most jobs have none. A host needs one witness for each run. All calls block, and
+ * reading a large file for its digest takes a while. */
+#ifndef RUN_VERDICT_WITNESS_H
+#define RUN_VERDICT_WITNESS_H
+
+#include "base/open_record.h"
+#include "run/util/text.h"
+
+enum scene_kind {
+    SCENE_COPY,   /* a whole copy of her directory */
+    SCENE_BARE,   /* a private directory with only some of her files, or none */
+    SCENE_SHARED, /* her directory itself, on a host that does not share all her files */
+    SCENE_WAIVED  /* a directory that she has chosen, as with --workdir: nothing in it is judged */
+};
+
+/* Where the programs of a record run. */
+struct scene {
+    enum scene_kind kind;
+    const char *directory;   /* as they see it; the record's relative names begin here */
+    const char *own_project; /* the host's own version of her directory, or nullptr */
+    /* Word lists of absolute paths; may be nullptr. Nothing at or below them is judged. */
+    const struct strbuf *shared;    /* proved to be hers, such as a shared home */
+    const struct strbuf *supplied;  /* sent for the run, as by --read-only */
+    const struct strbuf *returned;  /* the same for writes: they come back, as by --return */
+    bool returns_neighbours;        /* files written to ../NAME come back */
+    const char *const *environment; /* of the programs; nullptr = this process's */
+    const char *command;            /* may be nullptr; it is searched for Python's imports */
+};
+
+struct witness;
+
+/* nullptr if |brief| is damaged. */
+struct witness *witness_open(struct rd brief);
+/* Accepts nullptr. */
+void witness_close(struct witness *witness);
+
+/* Appends to |evidence|. The programs may still run. A file that they have written outside the
+ * directory may be a temporary one, so it counts only when the work |has_ended|: a job, a call, a
+ * launch, or the steps up to a checkpoint. */
+void witness_testify(struct witness *witness, const struct scene *scene,
+                     const struct open_record *record, bool has_ended, struct strbuf *evidence);
+
+#endif
