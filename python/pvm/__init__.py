@@ -27,7 +27,7 @@ try:
     if not getattr(sys, "_is_gil_enabled", lambda: True)():
         raise ImportError("pvm needs the GIL: leave out PYTHON_GIL=0 and -X gil=0", name="pvm")
 except ImportError as error:
-    if "undefined symbol" in error.msg:  # such as pvmi_protocol_15
+    if "undefined symbol" in error.msg:  # such as pvmi_protocol_16
         raise ImportError("the libpvm3.so.3 found has another protocol than this package: after an "
                           "upgrade of PVM, run pip install again. If that library is too old, such "
                           "as PVM 3.4's, put the new one's directory in LD_LIBRARY_PATH (for a "

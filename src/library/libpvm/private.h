@@ -12,8 +12,8 @@
  * The loader then refuses it beside a libpvm3.so with another protocol, whose calls may differ.
  * Public calls need no such line, so programs run with any release. */
 #define PVMI_REQUIRE_PROTOCOL                                                                      \
-    [[gnu::used]] static const char *const required_protocol = &pvmi_protocol_15
-extern const char pvmi_protocol_15;
+    [[gnu::used]] static const char *const required_protocol = &pvmi_protocol_16
+extern const char pvmi_protocol_16;
 
 struct timeval;
 

@@ -6,8 +6,8 @@
 
 #include "pvm3.h"
 
-static_assert(PROTOCOL_VERSION == 15, "the name of this export has the number of the protocol");
-const char pvmi_protocol_15 = PROTOCOL_VERSION;
+static_assert(PROTOCOL_VERSION == 16, "the name of this export has the number of the protocol");
+const char pvmi_protocol_16 = PROTOCOL_VERSION;
 
 struct arena *api_memory(enum lock_result result)
 {
