@@ -18,9 +18,9 @@ static const char *next_word(const char *word)
 void folder_address_format(const struct folder_address *address, struct strbuf *value)
 {
     const struct strbuf *names = &address->names;
-    strbuf_addf(value, "%d %" PRIu64 " %d %d" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR, address->tid,
-                address->job, address->has_same_path, address->is_copy, address->mark,
-                address->source);
+    strbuf_addf(value, "%d %" PRIu64 " %d %d %d" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR,
+                address->tid, address->job, address->has_same_path, address->is_copy,
+                address->is_named_only, address->mark, address->source);
     for (const char *name = names->text; name < names->text + names->length; name = next_word(name))
         strbuf_addf(value, "%s" SEPARATOR, name);
 }
@@ -41,6 +41,7 @@ bool folder_address_parse(struct folder_address *address, const char *value)
     address->job = strtoull(at, &at, 10);
     address->has_same_path = strtol(at, &at, 10) != 0;
     address->is_copy = strtol(at, &at, 10) != 0;
+    address->is_named_only = strtol(at, &at, 10) != 0;
     return *address->source == '/' && *address->names.text == '/';
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * --copy-folder for tasks and Python's workers. A task inherits the address of its folder in
+ * The directory of tasks and Python's workers. A task inherits the address of its folder in
  * FOLDER_VARIABLE. The first such task of a host fetches a copy, which the host's tasks share.
  *
  *     launcher --pipes-- service --PVM messages--+-- agent   holds the copy of one host
@@ -10,6 +10,7 @@
  *
  *     pvm-run --folder-service [OPTION...] -- [ARGUMENT...]
  *
+ *     --named-only        a copy has only the files that the ARGUMENTs name; see below
  *     --same-path         the copies appear at the folder's own path
  *     --read-only PATH    the copies share these data with the mirror of their host
  *     --all-copy          hosts that see the folder get a copy too
@@ -19,16 +20,21 @@
  *     --may-be-home       the user's home is not refused
  *     --no-edits          the end gives no warning of files that have changed here
  *     --checkpoints       the folder has the files of a checkpoint; see below
- *     --tasks N           a launcher starts N tasks, whose use of files is judged; see below
- *     --sites N           they run in at most N sites (base/open_record.h)
- *     --record-opens      they get system/open_hook.h
- *     --per-host PATTERN  these files are not judged
+ *     --calls             the tasks are Python's workers; those on other hosts are watched
+ *     --tasks N           a launcher starts N tasks, which must not share files between copies
+ *     --ranks N           they are MPI ranks, in at most N sites (base/open_record.h)
+ *     --watch-early       they are watched even before a host lacks the user's files
+ *     --per-host PATTERN  these files are not judged; with '*' no task is watched
+ *     --own-packages      Python's packages are not compared
  *     --watch             hosts report the first change of their copy, whose loss is then a failure
  *     --warned            an earlier start has printed the warning about such a change
  *     --detached          the launcher is not on the user's computer, which changes that warning
  *     --for-job VALUE     the folder is that of a job of `pvm run`, which has this FOLDER_VARIABLE
  *
- * The ARGUMENTs are those of the tasks. They are only searched for paths that lead out of a copy.
+ * The ARGUMENTs are those of the tasks. They are searched for the names of files.
+ *
+ * With --named-only, a host that has its own directory at the user's path still gets a whole copy.
+ * One with wd= or PVM_WD gets none: its tasks start as if they had no FOLDER_VARIABLE.
  *
  * A request is a string with its NUL: a verb, and names of hosts behind blanks. An answer is a list
  * of such strings, each led by an enum folder_answer, and then an empty one. The first comes
@@ -40,6 +46,9 @@
  *     edits          the same only for the folder itself; both imply --no-edits
  *     unwatched      gives the places of the copies that "+" means
  *     read           tells when the service itself has last opened files for a copy
+ *     judge HOSTS    judges what the tasks have used so far; without HOSTS on all hosts
+ *     settle HOSTS   the same; then it fetches from those that are not FOLDER_UNFIT
+ *     discard HOSTS  the changes that these copies hold never come back, and nothing is judged
  *     fetch HOSTS    brings back what has changed in all copies, and puts it on the disk
  *     sync HOSTS     the same without open files; then the copies get the present folder
  *     end HOSTS      as fetch; then the copies are removed, and the service exits
@@ -47,9 +56,13 @@
  * For the last three, the loss of a copy since the last sync is a failure only on the HOSTS. Among
  * them "*" means each copy that a task has entered, and "+" each that one has entered without
  * FOLDER_WATCHED; both unless it was found unchanged after its last process.
+ * With --named-only, "*" means each copy that is known to have changed.
  * The end of the input counts as "end *". Warnings go to standard error.
- * With --tasks, "end" and "abort" answer with FOLDER_STALE, FOLDER_DOUBT and FOLDER_SEVERAL. They
- * and "store" also answer with FOLDER_PIECE, and "store" with a FOLDER_DOUBT about that.
+ *
+ * Each request that judges or moves files answers with the FOLDER_UNFIT and FOLDER_VERDICT that are
+ * new. "judge" and "settle" wait for no other host, fail if one of the HOSTS is lost, and repeat
+ * the last FOLDER_UNFIT of these hosts. With --tasks, "end", "abort" and "store" also answer with
+ * FOLDER_PIECE.
  *
  * With --checkpoints the files come back in steps, so that the folder has those of one moment:
  *
@@ -75,7 +88,8 @@
 #define FOLDER_PROGRAM "PVMFOLDERPROGRAM" /* the path of its program or script on the origin */
 #define FOLDER_HIDDEN "PVMFOLDERHIDDEN_"  /* before each of the task's variables for the loader */
 #define FOLDER_WATCHED "PVMFOLDERWATCHED" /* the task tells its launcher when it has written */
-#define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_" /* python/pvm/_worker/_origin.py */
+#define FOLDER_UNWATCHED "PVMFOLDERUNWATCHED" /* the task's use of files is not recorded */
+#define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_"  /* python/pvm/_worker/_origin.py */
 /* The entry sets these for the task. */
 #define FOLDER_HERE "PVMFOLDERHERE"     /* the top of its folder, as it sees that */
 #define FOLDER_ORIGIN "PVMFOLDERORIGIN" /* the real path of the user's folder */
@@ -90,6 +104,9 @@ enum folder_answer {
     FOLDER_WARNING = 'W', /* only with --for-job */
     FOLDER_VALUE = 'V',   /* of FOLDER_VARIABLE */
     FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */
+    FOLDER_BARE = 'A',    /* beside it, the name of a host whose copy has only the named files */
+    FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
+    FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
     FOLDER_CHANGED = 'N', /* a pair */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
     FOLDER_READ = 'R',    /* microseconds since 1970 */
@@ -107,6 +124,7 @@ struct folder_address {
     int tid;      /* of the service; or of the worker of |job|, which starts one */
     uint64_t job; /* 0 = none */
     bool has_same_path;
+    bool is_named_only;
     bool is_copy;        /* the offered folder is a job's copy of the user's */
     const char *mark;    /* of the folder that the service offers: system/folder_mark.h */
     const char *source;  /* its real path */
