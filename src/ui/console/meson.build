@@ -20,7 +20,7 @@ console_sources = files(
   'launch/detach.c', 'launch/options.c',
   'launch/job_hosts.c', 'launch/linked.c', 'launch/own_folders.c', 'launch/owned.c',
   'launch/folder_copies.c', 'launch/recoveries.c',
-  'launch/shared_files.c',
+  'launch/shared_files.c', 'launch/start.c',
   'launch/stuck.c', 'launch/verdict.c', 'launch/mpirun.c', 'launch/rank_hosts.c', 'launch/ranks.c',
   'mpirun/command_line.c', 'mpirun/host_entries.c', 'mpirun/map_policy.c', 'mpirun/mapping.c',
   'mpirun/parameters.c', 'mpirun/parameter_files.c',

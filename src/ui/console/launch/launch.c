@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the command line of `pvm PROGRAM`, checks the program and spawns its tasks. */
+/* Reads the command line of `pvm PROGRAM`, checks the program and runs its tasks. */
 #include "console/launch/launch.h"
 
 #include "base/checkpoint.h"
@@ -22,6 +22,7 @@
 #include "console/launch/mpirun.h"
 #include "console/launch/options.h"
 #include "console/launch/shared_files.h"
+#include "console/launch/start.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
@@ -118,12 +119,6 @@ static void warn_of_colon(const struct launch_part *part)
     }
 }
 
-static void explain_unfit(const char *path)
-{
-    out_explain("%s is not an executable file; compile it, or allow it with `chmod +x`%s", path,
-                file_is_program(path) ? "" : "; if it is a hostfile, " LAUNCH_HOSTFILE_REMEDY);
-}
-
 void launch_explain_option(const char *word)
 {
     if (usage_suggest(word))
@@ -148,11 +143,6 @@ bool launch_explain_inputs(char **words)
     return *words != NULL;
 }
 
-static void explain_late_command(const char *name)
-{
-    out_explain("the options of a command go after its name; begin with `pvm %s`", name);
-}
-
 static bool check_program(const struct launch *launch, const char *program)
 {
     const bool has_path = strchr(program, '/');
@@ -161,11 +151,11 @@ static bool check_program(const struct launch *launch, const char *program)
     else if (*program == '-')
         launch_explain_option(program);
     else if (!launch->count && !launch->has_ranks && command_find(program))
-        explain_late_command(program);
+        start_explain_late_command(program);
     else if (has_path && *program != '/' && access(program, F_OK) != 0)
         out_explain("there is no such program: %s; check the path", program);
     else if (has_path && access(program, F_OK) == 0 && !file_is_executable(program))
-        explain_unfit(program);
+        start_explain_unfit(program);
     else if (has_path && !launch->has_ranks && is_mpi_program(program))
         out_explain("%s is an MPI program, and each copy would run alone; start it with `pvm "
                     "mpirun`",
@@ -251,130 +241,6 @@ static void warn_of_cgroup(const struct console *console)
     strbuf_fini(&warning);
 }
 
-/* Makes |program| relative if it lies in |folder|. No venv is copied, so its Python stays. */
-static void lead_into_copy(char *program, const char *folder)
-{
-    const char *rest = program + strlen(folder);
-    if (str_has_prefix(program, folder) && *rest == '/' && !program_interpreter_folder(program)) {
-        *program = '.';
-        memmove(program + 1, rest, strlen(rest) + 1);
-    }
-}
-
-static void explain_python(const struct launch *launch, const char *program)
-{
-    if (!program_interpreter_folder(program) ||
-        !str_has_prefix(program_last_name(program), "python"))
-        return;
-    if (launch->has_ranks)
-        out_explain("PVM does not send Python and its packages; install them on each host");
-    else
-        out_explain("PVM does not send Python and its venv; make that venv on each host, or start "
-                    "the tasks from Python by pvm.spawn(\"script.py\", count=N), which brings the "
-                    "script and the package pvm; pvm.Executor(ship=True) sends a whole venv");
-}
-
-static void explain_unstarted(const struct launch *launch, const struct launch_part *part,
-                              int started, int error)
-{
-    out_explain("%s: %d of %u %s did not start, so none runs: %s", part->program,
-                (int)part->count - started, part->count, launch->has_ranks ? "ranks" : "tasks",
-                pvm_text(error));
-    if (error == PvmNoFile && file_is_executable(part->program))
-        explain_python(launch, part->program);
-    if (started == 0 && !strchr(part->program, '/') && access(part->program, F_OK) == 0)
-        explain_unfit(part->program);
-}
-
-/* As pvm_spawn(). |folder| is the console's, or "" if each daemon knows the folder. */
-static int request_spawn(const struct launch *launch, struct launch_part *part, const char *folder,
-                         struct wire_caller caller, int *tids)
-{
-    char where[2 * SPAWN_WHERE_BYTES_MAX], path[2 * SPAWN_WHERE_BYTES_MAX];
-    const char *left_out = launch->has_ranks ? NULL : job_hosts_left_out(&launch->hosts);
-    const int flags = PvmNoSpawnParent | (left_out ? PvmTaskHost | PvmHostCompl : 0);
-    const char *directory = part->directory ? part->directory : "";
-    const char *base = *directory == '/' ? "" : folder;
-    str_format(where, sizeof(where), "%s:%s%s%s", left_out ? left_out : ".", base,
-               *base && *directory ? "/" : "", directory);
-    const bool is_relative = program_is_relative_path(part->program) && !launch->copies_folder;
-    str_format(path, sizeof(path), "%s/%s", folder, part->program);
-    char *file = is_relative ? path : part->program;
-    struct strbuf words = {0};
-    inherit_list_variables(&part->variables, &words);
-    char **variables = words_array(&words), **nodes = words_array(&part->nodes);
-    caller.slots = (struct wire_span_list){part->slots.count, part->slots.items};
-    caller.nodes = (struct wire_texts){words_count(&part->nodes), (const char *const *)nodes};
-    caller.command = paths_is_command(part->argv[-1], part->program) ? part->argv[-1] : NULL;
-    const int started = pvmi_spawn_with(file, part->argv, flags, where, (int)part->count, tids,
-                                        variables, &caller);
-    mem_free((void *)variables);
-    mem_free((void *)nodes);
-    strbuf_fini(&words);
-    return started;
-}
-
-/* Returns how many tasks have started. If some have not, their first error follows in |tids|. */
-static int spawn_part(const struct launch *launch, struct launch_part *part, const char *folder,
-                      const struct wire_caller *caller, int *tids)
-{
-    if (launch->copies_folder)
-        lead_into_copy(part->program, folder);
-    /* A program may have the name of a command, and only the daemons can find that out. */
-    const bool is_command = !launch->has_ranks && command_find(part->program);
-    pvm_setopt(PvmAutoErr, is_command ? 0 : 1);
-    int started = request_spawn(launch, part, launch->copies_folder ? "" : folder, *caller, tids);
-    if (started < 0) {
-        *tids = started;
-        started = 0;
-    }
-    if (is_command && started == 0 && *tids == PvmNoFile)
-        explain_late_command(part->program);
-    else if (is_command)
-        reasons_explain();
-    if (started < (int)part->count)
-        explain_unstarted(launch, part, started, tids[started]);
-    return started;
-}
-
-/* As spawn_part(), for each part in turn. */
-static int spawn_tasks(const struct console *console, struct launch *launch, int *tids)
-{
-    char folder[SPAWN_WHERE_BYTES_MAX];
-    int started = 0;
-    if (!getcwd(folder, sizeof(folder)))
-        *folder = '\0';
-    if (launch->saver)
-        inherit_set_resumed(saver_has_checkpoint(launch->saver));
-    need_memory(!launch->always_copies || paths_copy_always() == 0);
-    struct wire_owner owner = {.tid = (uint32_t)console->tid,
-                               .ends_tasks = launch->policy.ends_with_console,
-                               .directory = launch->copies_folder ? strbuf_text(&launch->folders)
-                                                                  : folder};
-    struct wire_caller caller = {.owner = {1, &owner},
-                                 .is_first = true,
-                                 .has_input = inherit_has_input(),
-                                 .has_ranks = launch->has_ranks,
-                                 .computers = {launch->computers.count, launch->computers.items}};
-    inherit_describe_owner(&owner);
-    if (launch->has_loss && launch->saver) {
-        const struct strbuf *build = saver_build(launch->saver);
-        caller.build = (struct wire_bytes){(const uint8_t *)build->text, build->length};
-    }
-    launch->has_loss = false;
-    pvm_setopt(PvmOutputTid, console->tid);
-    pvm_setopt(PvmOutputContext, 0);
-    pvm_setopt(PvmOutputCode, OWNER_TAG);
-    if (!launch->has_ranks)
-        job_hosts_list_slots(&launch->hosts, &launch->parts->slots);
-    for (; caller.part < launch->part_count && started == (int)caller.first_index; caller.part++) {
-        struct launch_part *part = &launch->parts[caller.part];
-        started += spawn_part(launch, part, folder, &caller, tids + started);
-        caller.first_index += part->count;
-    }
-    return started;
-}
-
 static void ask_for_digests(int until)
 {
     struct strbuf value = {0};
@@ -407,8 +273,7 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     launch->taken = (struct taken){0};
     launch->ask_limits_ms = 0;
     catch_prepare();
-    const int started = spawn_tasks(console, launch, tids);
-    pvm_setopt(PvmAutoErr, 0); /* the daemon may get the same signal as we */
+    const int started = start_first_tasks(console, launch, tids);
     if (started == count && launch->checkpoint.restarts)
         job_hosts_note_lost(&launch->hosts);
     if (started == count && (!launch->mpirun || mpirun_check_places(launch, tids)))
