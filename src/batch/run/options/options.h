@@ -75,7 +75,7 @@ struct options {
     uint32_t slurm_nodes;
     bool only_hosts, no_local, no_env, is_nonall, copies_program, copies_folder, transfers_input;
     bool has_same_path;
-    struct strbuf read_only, basefiles, transfers, returns, trcs;
+    struct strbuf read_only, per_host, basefiles, transfers, returns, trcs;
     const char *workdir, *tmpdir;
     bool has_private_tmp;
 
