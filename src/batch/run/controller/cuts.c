@@ -29,13 +29,13 @@ enum tenure_verdict cuts_judge(const struct remote *remote, uint64_t job_us)
     return tenure_judge(&remote->tenure, &taken, job_us, clock_wall_us());
 }
 
-enum verdict cuts_take(struct pvmjobs *queue, struct remote *remote, struct job *job)
+enum sequel cuts_take(struct pvmjobs *queue, struct remote *remote, struct job *job)
 {
     const enum tenure_verdict verdict = cuts_judge(remote, job->assigned_us);
     struct result *result = &job->result;
     if (verdict == TENURE_GOES_ON || (verdict == TENURE_LOST && job->odd_cuts++ < LOSS_RETRIES)) {
         pvmjobs_returned(queue, remote->id, job->binding.number);
-        return VERDICT_RETRY;
+        return SEQUEL_RETRY;
     }
     if (verdict == TENURE_TOO_LONG) {
         strbuf_fini(&result->reason);
@@ -47,7 +47,7 @@ enum verdict cuts_take(struct pvmjobs *queue, struct remote *remote, struct job 
             is_warned ? " up to the signal that salloc= orders" : "");
     }
     if (!pvmjobs_result(queue, remote->id, job->binding.number, false, result->run_us))
-        return VERDICT_RETRY;
+        return SEQUEL_RETRY;
     remote->has_failed_long_job |= verdict == TENURE_TOO_LONG;
-    return VERDICT_FINAL;
+    return SEQUEL_FINAL;
 }

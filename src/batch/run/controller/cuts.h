@@ -21,6 +21,6 @@ void cuts_begin(const struct pvmjobs *queue, struct remote *remote, uint64_t cau
 /* Judges the end of |remote| at this moment, for a job that it has got at |job_us|. */
 enum tenure_verdict cuts_judge(const struct remote *remote, uint64_t job_us);
 /* Takes the place of pvmjobs_result(). */
-enum verdict cuts_take(struct pvmjobs *queue, struct remote *remote, struct job *job);
+enum sequel cuts_take(struct pvmjobs *queue, struct remote *remote, struct job *job);
 
 #endif

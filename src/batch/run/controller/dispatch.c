@@ -151,12 +151,12 @@ static void tell_aside(const struct dispatch *dispatch, struct job *job, bool is
         dispatch->observe_aside(dispatch->store->self, job, is_aside);
 }
 
-static void act_on_verdict(struct dispatch *dispatch, struct job *job, enum verdict verdict)
+static void act_on_sequel(struct dispatch *dispatch, struct job *job, enum sequel sequel)
 {
-    job->is_continued = verdict == VERDICT_RETRY && dispatch->options->tries > 1;
-    if (verdict == VERDICT_FINAL)
+    job->is_continued = sequel == SEQUEL_RETRY && dispatch->options->tries > 1;
+    if (sequel == SEQUEL_FINAL)
         halt_if_due(dispatch, &job->result);
-    else if (verdict == VERDICT_RETRY)
+    else if (sequel == SEQUEL_RETRY)
         display_retry(dispatch->display, job);
     else if (pvmjobs_find(dispatch->queue, job->binding.number)->state == PVMJOBS_WAITING)
         tell_aside(dispatch, job, true);
@@ -184,9 +184,9 @@ void dispatch_end_attempt(struct dispatch *dispatch, struct remote *remote, stru
         pvmjobs_result(dispatch->queue, remote->id, attempt.job, attempt.has_succeeded,
                        attempt.run_us);
     else if (job->result.is_cut)
-        act_on_verdict(dispatch, job, cuts_take(dispatch->queue, remote, job));
+        act_on_sequel(dispatch, job, cuts_take(dispatch->queue, remote, job));
     else
-        act_on_verdict(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
+        act_on_sequel(dispatch, job, health_take(&dispatch->health, &attempt, now_us()));
     strbuf_fini(&error);
 }
 
@@ -246,7 +246,7 @@ static void job_send(struct dispatch *dispatch, struct remote *remote, struct jo
         job->result.exit_status = -1;
         const bool is_final = pvmjobs_result(dispatch->queue, remote->id, job->binding.number,
                                              false, 0);
-        act_on_verdict(dispatch, job, is_final ? VERDICT_FINAL : VERDICT_RETRY);
+        act_on_sequel(dispatch, job, is_final ? SEQUEL_FINAL : SEQUEL_RETRY);
     } else if (dispatch->options->delay_us) {
         dispatch->start_us = now_us() + dispatch->options->delay_us;
         pvmjobs_pause(dispatch->queue, true);

@@ -314,11 +314,11 @@ static void set_aside(struct health *health, struct standing *worker, const stru
     worker->due_us = now_us + MAX_OF(2 * attempt->run_us, ASIDE_US);
 }
 
-static enum verdict count(struct health *health, const struct attempt *attempt)
+static enum sequel count(struct health *health, const struct attempt *attempt)
 {
     const bool is_final = pvmjobs_result(health->queue, attempt->worker, attempt->job,
                                          attempt->has_succeeded, attempt->run_us);
-    return is_final ? VERDICT_FINAL : VERDICT_RETRY;
+    return is_final ? SEQUEL_FINAL : SEQUEL_RETRY;
 }
 
 static void take_success(struct health *health, struct standing *worker, struct standing *accuser,
@@ -337,7 +337,7 @@ static void take_success(struct health *health, struct standing *worker, struct 
         convict(health, accuser, worker->id, now_us);
 }
 
-enum verdict health_take(struct health *health, const struct attempt *attempt, uint64_t now_us)
+enum sequel health_take(struct health *health, const struct attempt *attempt, uint64_t now_us)
 {
     const struct pvmjobs_status *status = pvmjobs_find(health->queue, attempt->job);
     struct standing *worker = map_get(&health->workers, attempt->worker);
@@ -379,12 +379,12 @@ enum verdict health_take(struct health *health, const struct attempt *attempt, u
     if (is_last && attempt->is_traceless &&
         (health->workers.count > 1 || health->expects_workers)) {
         set_aside(health, worker, attempt, now_us);
-        return VERDICT_OPEN;
+        return SEQUEL_OPEN;
     }
-    const enum verdict verdict = count(health, attempt);
-    if (verdict == VERDICT_RETRY)
+    const enum sequel sequel = count(health, attempt);
+    if (sequel == SEQUEL_RETRY)
         need_memory(map_put(&health->accusers, attempt->job, worker) == 0);
-    return verdict;
+    return sequel;
 }
 
 void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),

@@ -62,7 +62,8 @@ struct attempt {
     const char *error; /* of a failure, in a line; may be NULL */
 };
 
-enum verdict { VERDICT_FINAL, VERDICT_RETRY, VERDICT_OPEN };
+/* What becomes of a job after an attempt. */
+enum sequel { SEQUEL_FINAL, SEQUEL_RETRY, SEQUEL_OPEN };
 enum repute { REPUTE_GOOD, REPUTE_JUST_FAILED, REPUTE_SUSPECT /* or it yields or rests */ };
 
 void health_fini(struct health *health);
@@ -73,7 +74,7 @@ void health_add(struct health *health, uint64_t id, const char *host, uint32_t s
 void health_remove(struct health *health, uint64_t id);
 enum repute health_repute(const struct health *health, uint64_t id);
 /* Takes the place of pvmjobs_result(). */
-enum verdict health_take(struct health *health, const struct attempt *attempt, uint64_t now_us);
+enum sequel health_take(struct health *health, const struct attempt *attempt, uint64_t now_us);
 /* Queues a job again that is set aside, or with PVMJOBS_ALL each, and calls |taken| for it. Its
  * result says nothing about a host, since the user may have mended its input. */
 void health_retry(struct health *health, uint64_t job, void (*taken)(void *context, uint64_t job),
