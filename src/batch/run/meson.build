@@ -22,13 +22,14 @@ if have_os
               leader_lock_dep]
   run_sources = files(
     'util/first_names.c', 'util/folder_state.c', 'util/keyset.c', 'util/median.c', 'util/rewrite.c',
-    'util/name_shape.c', 'util/outward_links.c', 'util/same_path.c',
+    'util/outward_links.c', 'util/same_path.c',
     'util/spool.c', 'util/system.c', 'util/termseq.c', 'util/tree.c',
     'options/cells.c', 'options/field.c', 'options/unsupported.c', 'options/host_options.c',
     'options/options.c', 'options/script.c', 'options/secrets.c', 'options/separator.c',
     'options/shell.c', 'options/placeholders.c', 'options/template.c', 'options/variables.c',
     'protocol/block.c', 'protocol/channel.c', 'protocol/display.c', 'protocol/machine.c',
     'protocol/copy_records.c', 'protocol/live_run.c', 'protocol/protocol.c', 'protocol/records.c',
+    'protocol/used_files.c',
     'mirror/chunker.c', 'mirror/download.c', 'mirror/hashing.c', 'mirror/incoming.c',
     'mirror/messages.c', 'mirror/mirror.c', 'mirror/pair_table.c', 'mirror/progress.c',
     'mirror/spares.c', 'mirror/turn.c', 'mirror/upload.c', 'files/intake.c',

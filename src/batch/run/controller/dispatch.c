@@ -598,7 +598,6 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         if (job && result_read(record->body, &job->result)) {
             job->result_at_us = clock_now_ns() / 1000;
             job->binding.slot = job->result.slot;
-            host_folders_note_result(&dispatch->folders, &remote->site, job);
             dispatch_end_attempt(dispatch, remote, job);
             if (pvmjobs_find(dispatch->queue, record->number)->state > PVMJOBS_RUNNING)
                 block_release(job->block); /* with -k its result may wait long */

@@ -9,7 +9,6 @@
 #include "run/files/partial_copy.h"
 #include "run/files/stale.h"
 #include "run/storing/result_log.h"
-#include "run/util/name_shape.h"
 #include "system/file.h"
 
 #include <string.h>
@@ -27,22 +26,9 @@ void host_folders_init(struct host_folders *folders, const struct plan *plan,
     folders->snapshot.followed = &folders->followed;
     if (!plan->root)
         first_names_list(&folders->snapshot.first_names);
-    else
-        result_log_choose(plan->folders.text);
 }
 
 /* ---- the case ---- */
-
-static struct stale_search search_of(const struct host_folders *folders, bool has_copies)
-{
-    return (struct stale_search){.plan = folders->snapshot.plan,
-                                 .copies = has_copies ? &folders->copies : NULL,
-                                 .opened = &folders->opened,
-                                 .inputs = &folders->inputs,
-                                 .has_jobs_here = folders->has_jobs_here,
-                                 .run_us = folders->snapshot.run_us,
-                                 .until_us = NEVER};
-}
 
 /* A compute node does not wait, because its time is paid for. */
 static bool awaits_files(struct host_folders *folders, const struct site *site)
@@ -68,12 +54,12 @@ static bool awaits_files(struct host_folders *folders, const struct site *site)
 
 static bool has_changed(const struct host_folders *folders, const struct site *site)
 {
-    const struct stale_search search = search_of(folders, true);
+    const struct snapshot *snapshot = &folders->snapshot;
     struct stat status;
     INVENTORY_EACH(entry, &folders->copies.inventory)
         if (!inventory_is_current(&entry, entry.name, &status))
             return true;
-    return site->is_late && stale_finds_new(&search);
+    return site->is_late && stale_has_new_files(&folders->copies, snapshot->plan, snapshot->run_us);
 }
 
 static void list_folder(struct host_folders *folders, struct strbuf *inventory,
@@ -257,20 +243,10 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     return true;
 }
 
-/* Lets other runs recognise the files that such a job writes into the directory itself. */
-static void log_outputs(const struct plan *plan, const struct site *site, const struct binding *job,
-                        uint64_t start_us)
-{
-    if (plan_sees_folder(plan, site))
-        result_log_add_outputs(&plan->options->template, job, start_us);
-}
-
 int host_folders_renew(struct host_folders *folders, struct site *site, const struct binding *job,
                        struct strbuf *problem)
 {
     const struct plan *plan = folders->snapshot.plan;
-    name_shape_add_inputs(&folders->inputs, &job->values);
-    log_outputs(plan, site, job, 0);
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
     if (!site->has_copy || plan->root)
@@ -279,18 +255,6 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
         snapshot_note_copied(plan, &folders->copies.inventory);
     folders->has_jobs_in_copy = true;
     return renewal_send(&folders->copies, plan, site, job, problem);
-}
-
-void host_folders_note_result(struct host_folders *folders, const struct site *site,
-                              const struct job *job)
-{
-    const struct plan *plan = folders->snapshot.plan;
-    log_outputs(plan, site, &job->binding, job->result.start_us);
-    folders->has_result_of_copy |= site->has_copy;
-    if (site->has_copy && result_lacks_program(&job->result))
-        return;
-    stale_note_job(&folders->places, &job->binding.values,
-                   plan_sees_folder(plan, site) && !plan_uses_scratch(plan, site));
 }
 
 void host_folders_take_opened(struct host_folders *folders, const struct record *record)
@@ -441,37 +405,6 @@ void host_folders_tell(struct host_folders *folders, bool may_wait)
     display_release(folders->display);
 }
 
-/* A program in the copy is compared as a file of that. */
-static void add_program(const struct host_folders *folders, const char *path, struct strbuf *paths)
-{
-    const char *folder = folders->snapshot.plan->folders.text;
-    if (*path && !words_have(paths, path) &&
-        !(folders->has_jobs_in_copy && path_lies_in(path, folder) && !strstr(path, "/../")))
-        words_add(paths, path);
-}
-
-/* For a detached run the verbs do this: runs/verbs/resend.h. */
-static void warn_of_stale(const struct host_folders *folders)
-{
-    const struct plan *plan = folders->snapshot.plan;
-    struct stale_search search = search_of(folders, folders->has_jobs_in_copy &&
-                                                        folders->has_result_of_copy);
-    struct strbuf warning = {0}, remark = {0};
-    struct named_code code;
-    search.places = &folders->places;
-    text_append(&search.sent, &plan->basefiles);
-    add_program(folders, plan->program_path, &search.sent);
-    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
-        add_program(folders, code.path, &search.sent);
-    stale_describe(&search, &warning, &remark);
-    display_remark(folders->display, strbuf_text(&remark));
-    if (warning.length > 0)
-        display_say(folders->display, "%s", warning.text);
-    strbuf_fini(&search.sent);
-    strbuf_fini(&warning);
-    strbuf_fini(&remark);
-}
-
 static void advise_read_only(const struct host_folders *folders)
 {
     struct strbuf advice = {0};
@@ -499,10 +432,8 @@ void host_folders_fini(struct host_folders *folders)
     const struct plan *plan = folders->snapshot.plan;
     host_folders_tell(folders, false);
     log_output(plan->options);
-    if (folders->has_jobs_away && !plan->root) {
+    if (folders->has_jobs_away && !plan->root)
         advise_read_only(folders);
-        warn_of_stale(folders);
-    }
     if (!plan->root)
         read_only_note_added(&plan->options->read_only,
                              folders->has_jobs_here ? folders->snapshot.run_us : NEVER,
@@ -513,8 +444,6 @@ void host_folders_fini(struct host_folders *folders)
     strbuf_fini(&folders->progress);
     map_fini(&folders->followed);
     map_fini(&folders->opened);
-    map_fini(&folders->inputs);
-    map_fini(&folders->places);
     strbuf_fini(&folders->awaited);
     strbuf_fini(&folders->newly_opened);
     strbuf_fini(&folders->snapshot.first_names);

@@ -50,11 +50,8 @@ struct host_folders {
     bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
     bool is_compared, is_copy_wanted;                    /* on any host, so far */
-    bool has_result_of_copy; /* a job that was sent may be taken back unrun */
     uint64_t copy_count;     /* of the trees that were made without reflinks */
-    struct map opened;       /* for run/files/stale.h */
-    struct map inputs;       /* the same */
-    struct map places;       /* the same */
+    struct map opened;       /* path_key() of the names of each RECORD_OPENED */
     struct strbuf awaited;   /* snapshot_list_unfinished(), while late hosts wait */
     uint64_t awaited_us;     /* since 1970, of that list */
     bool has_told_wait, has_announced;
@@ -76,9 +73,6 @@ bool host_folders_take(struct host_folders *folders, struct site *site, const st
                        struct strbuf *problem);
 /* Adds a slice of its upload to the batch of |site|. Returns true if more can follow at once. */
 bool host_folders_upload(struct host_folders *folders, struct site *site, struct strbuf *error);
-/* An attempt of |job| has ended on |site|. */
-void host_folders_note_result(struct host_folders *folders, const struct site *site,
-                              const struct job *job);
 /* The body of a RECORD_OPENED. */
 void host_folders_take_opened(struct host_folders *folders, const struct record *record);
 /* In each turn, after the hosts are decided; the inventory |is_awaited| if one must wait. Calls

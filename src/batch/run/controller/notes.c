@@ -2,22 +2,31 @@
 /* The display removes repeated warnings; this file only removes similar ones. */
 #include "run/controller/notes.h"
 
+#include "base/hash.h"
 #include "base/loader.h"
 #include "run/output/last_output.h"
-#include "run/util/name_shape.h"
 #include "run/util/tree.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 
 enum { NOTES_TOLD_MAX = 20, NAMED_JOBS_MAX = 64 };
 
+static uint64_t hash_without_digits(const char *text)
+{
+    uint64_t hash = HASH_BEGIN;
+    for (; *text; text++)
+        if (!isdigit((unsigned char)*text))
+            hash = hash_bytes(hash, text, 1);
+    return hash;
+}
+
 /* Each worker reports only the first job with a certain problem, and one example is enough. */
 static bool is_further_example(struct notes *notes, const char *text)
 {
-    return str_has_prefix(text, "job ") &&
-           !set_add(&notes->shapes, name_shape(&(struct map){0}, text));
+    return str_has_prefix(text, "job ") && !set_add(&notes->shapes, hash_without_digits(text));
 }
 
 void notes_tell(struct notes *notes, struct display *display, const char *host,

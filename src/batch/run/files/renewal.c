@@ -54,7 +54,9 @@ void renewal_take(struct renewal *renewal, struct strbuf inventory)
     struct renewal next = {.inventory = inventory,
                            .disputed = renewal->disputed,
                            .renewed = renewal->renewed,
-                           .delivered = renewal->delivered};
+                           .delivered = renewal->delivered,
+                           .written = renewal->written,
+                           .edited = renewal->edited};
     need_memory(inventory_index(&inventory, &next.index) == 0);
     inventory_list_too_large(&inventory, &absent);
     need_memory(!absent.failed);
@@ -67,7 +69,8 @@ void renewal_take(struct renewal *renewal, struct strbuf inventory)
         note_disputed(renewal, &next, &next.disputed);
         note_disputed(&next, renewal, &next.disputed);
     }
-    renewal->disputed = renewal->renewed = renewal->delivered = (struct map){0};
+    renewal->disputed = renewal->renewed = renewal->delivered = renewal->written = (struct map){0};
+    renewal->edited = (struct strbuf){0};
     renewal_fini(renewal);
     *renewal = next;
 }
@@ -80,6 +83,8 @@ void renewal_fini(struct renewal *renewal)
     map_fini(&renewal->disputed);
     map_fini(&renewal->renewed);
     map_fini(&renewal->delivered);
+    map_fini(&renewal->written);
+    strbuf_fini(&renewal->edited);
 }
 
 /* ---- one name ---- */
@@ -324,6 +329,8 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
         .renewal = renewal, .plan = plan, .job = job, .sender = &sender, .problem = problem};
     search.withheld = site->withheld;
     sender_init(&sender);
+    WORDS_EACH(name, &renewal->edited)
+        compare_name(&search, name);
     WORDS_EACH(value, &job->values) {
         compare_word(&search, value);
         if (words->length == 0)

@@ -20,6 +20,8 @@ struct renewal {
     struct map disputed;     /* path_key() of the names that an earlier inventory has otherwise */
     struct map renewed;      /* the same for the files that were sent with a job */
     struct map delivered;    /* those of them that no other job is taken to read unnamed */
+    struct map written;      /* the same for the files that jobs have changed */
+    struct strbuf edited;    /* word list: the files that go with every job (run/files/stale.h) */
     bool may_share;          /* a link may lead from the copies to a disk that hosts share */
     struct map too_large;    /* path_key() of inventory_list_too_large(); these stay here */
 };

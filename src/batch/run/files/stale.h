@@ -1,42 +1,64 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Names the files of the working directory that have changed during a run, without reaching the
- * jobs on other hosts.
+ * Finds the jobs that have used another version of a file than the rest of the run, because that
+ * file has changed in the user's directory.
  *
- * Jobs in the folder itself change files too, which is no news. So the workers tell which files
- * their jobs have opened, and a change of such a file gets a warning. A job may also depend on a
- * file that it does not open, or that its copy lacks. Such changes get a remark. Nothing tells who
- * has made them. But the jobs here are like those in the copies, so a file is passed over if its
- * name has the shape of one that has come back (run/util/name_shape.h). Tools like make may
- * have no work in the copies. So a file is also passed over if it is named after an input that only
- * jobs here have had: for a.tif these are a.tif, a.tif.xml, a.log and a/b. The results of
- * concurrent runs get no remark either (run/storing/result_log.h).
+ * An attached run behaves as on one computer: a job sees the changes that were made before it
+ * started. So a file that has changed since the copies were made, and that jobs use, is sent with
+ * every later job (run/files/renewal.h). A file that no job uses is never looked at. As long as all
+ * jobs run in copies, the program alone may change without effect, so that the user can prepare her
+ * next run.
+ *
+ * A detached run keeps the directory as it was sent. There it is a job in the directory itself that
+ * may use the wrong version.
  */
 #ifndef RUN_FILES_STALE_H
 #define RUN_FILES_STALE_H
 
 #include "run/files/renewal.h"
+#include "run/protocol/used_files.h"
 
-struct stale_search {
+/* Set the first three members, and begin the others as zeros. */
+struct stale_files {
     const struct plan *plan;
-    const struct renewal *copies; /* NULL if no job has run in a copy */
-    const struct map *opened;     /* path_key() of the names of each RECORD_OPENED */
-    const struct map
-        *returned;            /* the same for returned files; NULL = ask run/storing/placement.h */
-    const struct map *inputs; /* for run/util/name_shape.h */
-    const struct map *places; /* stale_note_job(); may be NULL */
-    struct strbuf sent;       /* word list: further files and folders that hosts have got */
-    bool has_jobs_here;
-    bool doubts_late; /* a change after |until_us| gets a remark: it may hide an earlier one */
-    uint64_t run_us, until_us; /* since 1970: its start, and the end of its last job elsewhere */
+    struct renewal *copies;
+    uint64_t run_us;       /* the start of the run, since 1970 */
+    struct strbuf watched; /* word list: the files that are compared before each job */
+    struct map known;      /* path_key() of these */
+    struct map rewritten;  /* file_stamp() of the files that have only got a new time */
+    struct map places;     /* path_key() -> 1 + the place of a name in |copies->edited| */
 };
 
-/* Notes in |places| where a job with these |values| has run, unless that map is very large. */
-void stale_note_job(struct map *places, const struct strbuf *values, bool is_here);
-/* Appends a sentence to each text, or nothing. */
-void stale_describe(const struct stale_search *search, struct strbuf *warning,
-                    struct strbuf *remark);
-/* True if that would name a file that the copies lack. */
-bool stale_finds_new(const struct stale_search *search);
+/* An attempt that has ended. */
+struct stale_job {
+    const struct binding *binding;
+    const struct site *site;
+    struct used_files files;
+    size_t edited_count; /* what stale_look() returned before it was sent */
+    bool has_jobs_here;  /* the run has had jobs in the user's directory */
+};
+
+enum staleness {
+    STALE_NOT,
+    STALE_ONCE,    /* the job's next attempt gets the new version */
+    STALE_FOR_GOOD /* all jobs of that host would use the wrong version */
+};
+
+/* Call it before a job is sent to a copy. Returns the number of files in |copies->edited|. */
+size_t stale_look(struct stale_files *stale);
+/* Notes the files that a job has changed. */
+void stale_note_changes(struct stale_files *stale, struct used_files files);
+/* Judges a job that an attached run has sent its files. |name| gets the file. */
+enum staleness stale_judge_sent(struct stale_files *stale, const struct stale_job *job,
+                                char name[PATH_BYTES]);
+/* The same for a job of a detached run in the user's directory. |opened| has the path_key() of the
+ * names that jobs in copies have used. */
+enum staleness stale_judge_in_place(const struct stale_files *stale, struct used_files files,
+                                    const struct map *opened, char name[PATH_BYTES]);
+void stale_fini(struct stale_files *stale);
+
+/* True if the directory has got a file since |run_us| that the |copies| lack, and that no job of
+ * this run has written. */
+bool stale_has_new_files(const struct renewal *copies, const struct plan *plan, uint64_t run_us);
 
 #endif

@@ -52,6 +52,12 @@ enum settling {
     HAS_CLUSTER = 2 /* but a host with slurm= may bring some */
 };
 
+enum watching {
+    WATCH_NOTHING,
+    WATCH_DIRECTORY, /* the host shares all the user's files, but another does not */
+    WATCH_ALL
+};
+
 enum record_type {
     /* Controller to worker. */
     RECORD_PROBE = 1,  /* 0 or a proof (system/folder_mark.h); the names of run/util/folder.h */
@@ -105,6 +111,11 @@ enum record_type {
                         that the host has will do; the description */
     /* Controller to worker, before the probe. */
     RECORD_ALLOWANCE, /* -; the caller's, as text: system/allowance.h */
+    /* To a worker, before the jobs that it concerns: enum watching; run/verdict/judge.h's brief. */
+    RECORD_WATCH,
+    /* Worker to controller. Both come before the job's files and its result. */
+    RECORD_EVIDENCE, /* job; whether it still runs (1), what run/verdict/witness.h has found */
+    RECORD_USED,     /* job, which has ended; run/protocol/used_files.h */
     /* Controller to worker. */
     RECORD_NAMED_CODE, /* its place among those of run/files/named_code.h; it, its description */
     RECORD_LIMITS,     /* -; struct worker_limits. The first comes before the setup. */

@@ -20,30 +20,21 @@
 #include <unistd.h>
 
 #define OLD_ENDING ".old"
-#define SEPARATORS " \t\n'\"`;|&<>()="
 
 enum { LOG_BYTES_MAX = 2 << 20, WRITERS_BYTES = 256, PID_BYTES = 16 };
-enum { TICK_US = 10 * US_PER_MS }; /* by which the time of a file may lag behind the clock */
 enum { LOOK_US = 20 * US_PER_MS }; /* between two looks for a log that is missing */
 
 static struct {
-    char folder[PATH_BYTES];
     char path[PATH_BYTES]; /* "" until it is found */
     uint64_t look_us;
-} own_log = {.folder = "."};
+} own_log;
 
 /* ---- the file ---- */
-
-void result_log_choose(const char *folder)
-{
-    str_copy(own_log.folder, sizeof(own_log.folder), folder);
-    *own_log.path = '\0';
-}
 
 const char *result_log_create(void)
 {
     char state[PATH_BYTES];
-    if (!*own_log.path && folder_state_make(own_log.folder, FOLDER_STATE_RESULTS, state))
+    if (!*own_log.path && folder_state_make(".", FOLDER_STATE_RESULTS, state))
         path_format(own_log.path, "%s/log", state);
     return own_log.path;
 }
@@ -51,7 +42,7 @@ const char *result_log_create(void)
 static bool find_log(void)
 {
     char state[PATH_BYTES];
-    if (!*own_log.path && folder_state_find(own_log.folder, FOLDER_STATE_RESULTS, state))
+    if (!*own_log.path && folder_state_find(".", FOLDER_STATE_RESULTS, state))
         path_format(own_log.path, "%s/log", state);
     return *own_log.path != '\0';
 }
@@ -123,38 +114,6 @@ void result_log_add_inode(const struct stat *status)
 void result_log_add_name(const char *name)
 {
     add_entry('N', str_has_prefix(name, "./") ? name + strlen("./") : name);
-}
-
-/* True if |word| contains one of a job's |values|, unlike the words that all jobs have. */
-static bool has_value(const char *word, const struct strbuf *values)
-{
-    WORDS_EACH(value, values)
-        if (*value && strstr(word, value))
-            return true;
-    return false;
-}
-
-void result_log_add_outputs(const struct template *template, const struct binding *job,
-                            uint64_t start_us)
-{
-    char name[PATH_BYTES], path[PATH_BYTES];
-    struct strbuf command = {0};
-    struct stat status;
-    if (!result_log_is_wanted())
-        return;
-    template_command(template, job, &command);
-    for (const char *at = strbuf_text(&command); *(at += strspn(at, SEPARATORS));) {
-        const size_t length = strcspn(at, SEPARATORS);
-        path_format(name, "%.*s", (int)length, at);
-        path_format(path, "%s/%s", *name == '/' ? "" : own_log.folder, name);
-        const bool exists = lstat(path, &status) == 0;
-        if (!start_us && !exists && has_value(name, &job->values))
-            result_log_add_name(name);
-        else if (start_us && exists && file_ctime_ns(&status) / NS_PER_US + TICK_US >= start_us)
-            result_log_add_file(&status);
-        at += length;
-    }
-    strbuf_fini(&command);
 }
 
 /* ---- reading ---- */

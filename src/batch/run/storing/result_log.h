@@ -16,7 +16,6 @@
 #ifndef RUN_STORING_RESULT_LOG_H
 #define RUN_STORING_RESULT_LOG_H
 
-#include "run/options/template.h"
 #include "run/util/file.h"
 
 #include <sys/stat.h>
@@ -30,8 +29,6 @@ struct other_results {
     struct map keys;
 };
 
-/* Selects the log of |folder|, for a process that does not work in that directory. */
-void result_log_choose(const char *folder);
 /* Creates the log if it is missing. Returns its path, or "". */
 const char *result_log_create(void);
 /* True if some run has created the log. */
@@ -43,10 +40,6 @@ const char *result_log_writers(void);
 void result_log_add_file(const struct stat *status);
 void result_log_add_inode(const struct stat *status);
 void result_log_add_name(const char *name);
-/* Adds the files that the command of a job in the directory itself names: before the job, those
- * that do not exist yet (|start_us| is 0), and after it, those that changed since its start. */
-void result_log_add_outputs(const struct template *template, const struct binding *job,
-                            uint64_t start_us);
 
 /* True if another run has written or removed the file |name|. */
 bool other_results_have(struct other_results *others, const char *name);

@@ -2,11 +2,8 @@
 /* Looks at the files in the run's own folder. */
 #include "runs/verbs/resend.h"
 
-#include "run/files/stale.h"
-#include "run/util/name_shape.h"
 #include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"
-#include "runs/journal/remarks.h"
 #include "runs/results/fetch.h"
 #include "runs/verbs/launch.h"
 #include "runs/verbs/push.h"
@@ -72,49 +69,12 @@ static void list_inputs(const struct resend *resend, struct strbuf *files)
     }
 }
 
-/* Notes where a job has run; for another host also its end and its changed inputs. */
-static void review_job(const struct resend *resend, uint64_t number, struct stale_search *search,
-                       struct map *places)
-{
-    const struct packing packing = {.folder = resend->spec->plan.folders.text,
-                                    .catalog = resend->catalog};
-    char host[LOCATOR_HOST_BYTES];
-    struct journal_result result;
-    struct strbuf inputs = {0};
-    if (!catalog_result(resend->catalog, number, &result))
-        return;
-    string_of_rest(host, sizeof(host), result.host);
-    const bool is_here = str_equal(host, resend->client->found.locator.origin);
-    struct binding job = outcome_binding(resend->catalog, number, 0);
-    stale_note_job(places, &job.values, is_here);
-    if (is_here) {
-        search->has_jobs_here = true;
-    } else {
-        search->until_us = MAX_OF(search->until_us, result.start_us + result.run_us);
-        plan_list_files(&resend->spec->plan, &job, &inputs);
-    }
-    WORDS_EACH(path, &inputs)
-        if (stage_differs(&packing, path))
-            words_add(&search->sent, path);
-    strbuf_fini(&job.values);
-    strbuf_fini(&inputs);
-}
-
 static bool may_run_here(const struct options *options)
 {
     for (size_t i = 0; i < options->host_list.count; i++)
         if (options->host_list.hosts[i].kind != LISTED_NAMED)
             return !options->no_local;
     return !options->no_local && !options->only_hosts;
-}
-
-static void list_input_words(const struct catalog *catalog, struct map *inputs)
-{
-    for (uint64_t number = 1; number <= catalog->count; number++) {
-        struct binding job = outcome_binding(catalog, number, 0);
-        name_shape_add_inputs(inputs, &job.values);
-        strbuf_fini(&job.values);
-    }
 }
 
 static void note_added_here(const struct resend *resend)
@@ -128,42 +88,6 @@ static void note_added_here(const struct resend *resend)
     read_file(registry_path(locator, "names", "", path), &first_names);
     read_only_note_added(&options->read_only, locator->id, &first_names);
     strbuf_fini(&first_names);
-}
-
-static void warn_of_stale(const struct resend *resend, bool doubts_late)
-{
-    const struct options *options = &resend->spec->options;
-    const struct locator *locator = &resend->client->found.locator;
-    struct strbuf inventory = {0}, warning = {0}, remark = {0};
-    struct renewal copies = {0};
-    struct map returned = {0}, inputs = {0}, places = {0};
-    list_input_words(resend->catalog, &inputs);
-    stage_read_inventory(locator, &inventory);
-    renewal_take(&copies, inventory);
-    fetch_list_returned(locator, resend->spec->plan.folders.text, &returned);
-    struct stale_search search = {.plan = &resend->spec->plan,
-                                  .copies = inventory.length > 0 ? &copies : NULL,
-                                  .opened = &resend->catalog->opened,
-                                  .returned = &returned,
-                                  .inputs = &inputs,
-                                  .places = &places,
-                                  .has_jobs_here = may_run_here(options),
-                                  .doubts_late = doubts_late,
-                                  .run_us = locator->id};
-    for (uint64_t number = 1; number <= resend->catalog->count; number++)
-        review_job(resend, number, &search, &places);
-    if (search.until_us)
-        stale_describe(&search, &warning, &remark);
-    if (warning.length > 0)
-        fprintf(stderr, "pvm run: %s\n", warning.text);
-    remarks_add(strbuf_text(&remark));
-    strbuf_fini(&search.sent);
-    strbuf_fini(&warning);
-    strbuf_fini(&remark);
-    renewal_fini(&copies);
-    map_fini(&inputs);
-    map_fini(&places);
-    map_fini(&returned);
 }
 
 /* The next attempt of a job is to find the files of the last. After a failure it begins anew, and
@@ -211,7 +135,6 @@ int resend_changed(const struct resend *resend)
     list_inputs(resend, &inputs);
     if (former >= 0) {
         store_results(resend);
-        warn_of_stale(resend, false);
         note_added_here(resend);
         WORDS_EACH(path, &common)
             stage_pack(&packing, path, true);
@@ -235,23 +158,11 @@ int resend_changed(const struct resend *resend)
     return text_status(resend->error);
 }
 
-void resend_warn(const struct resend *resend)
+void resend_note_added(const struct resend *resend)
 {
-    const struct packing packing = {.folder = resend->spec->plan.folders.text,
-                                    .catalog = resend->catalog};
-    struct strbuf common = {0};
     const int former = enter_folder(resend);
     if (former < 0)
         return;
-    spec_list_common_files(&resend->spec->plan, &common);
-    WORDS_EACH(path, &common)
-        if (stage_differs(&packing, path))
-            fprintf(stderr,
-                    "pvm run: %s has changed since it was sent; jobs may find the old one "
-                    "until add, retry or resume sends it\n",
-                    path);
-    warn_of_stale(resend, true);
     note_added_here(resend);
     leave_folder(resend, former);
-    strbuf_fini(&common);
 }

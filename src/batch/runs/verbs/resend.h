@@ -21,7 +21,8 @@ struct resend {
 /* Sends the changed files of the jobs that will run, and says so. It starts a controller if that is
  * needed. 0, or -1 with |error|. */
 int resend_changed(const struct resend *resend);
-/* Names the files that have changed without reaching the jobs. Store the results first. */
-void resend_warn(const struct resend *resend);
+/* Notes the files that jobs on this computer have added to the data of --read-only. Store the
+ * results first. */
+void resend_note_added(const struct resend *resend);
 
 #endif

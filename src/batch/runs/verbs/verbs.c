@@ -109,7 +109,7 @@ static int store_in(struct session *session, const char *wanted, bool wants_all,
 static void tell_end(struct session *session, const char *last_sentence)
 {
     const struct resend resend = session_resend(session);
-    resend_warn(&resend);
+    resend_note_added(&resend);
     remarks_print(&session->client.found.locator, last_sentence);
 }
 
