@@ -19,6 +19,13 @@ static void reduce_in_c(const struct op *op, void *in, void *inout, int count,
     ((MPI_User_function *)op->function)(in, inout, &count, &handle);
 }
 
+static void reduce_large_in_c(const struct op *op, void *in, void *inout, int count,
+                              struct datatype *type)
+{
+    MPI_Datatype handle = handle_of(type, MPI_DATATYPE_NULL);
+    ((MPI_User_function_c *)op->function)(in, inout, &(MPI_Count){count}, &handle);
+}
+
 static void reduce_in_fortran(const struct op *op, void *in, void *inout, int count,
                               struct datatype *type)
 {
@@ -41,6 +48,13 @@ int api_op_create(MPI_User_function *function, int commute, struct op **op)
     return create_op(
         (struct op){.commutes = commute, .invoke = reduce_in_c, .function = (procedure *)function},
         op);
+}
+
+int api_op_create_c(MPI_User_function_c *function, int commute, struct op **op)
+{
+    const struct op model = {
+        .commutes = commute, .invoke = reduce_large_in_c, .function = (procedure *)function};
+    return create_op(model, op);
 }
 
 int api_fortran_op_create(procedure *function, int commute, struct op **op)

@@ -19,17 +19,37 @@ static int convert_in_c(const struct datarep *datarep, procedure *function, void
         items, handle_of(type, MPI_DATATYPE_NULL), elements, stored, 0, datarep->state.pointer);
 }
 
+static int convert_large_in_c(const struct datarep *datarep, procedure *function, void *items,
+                              struct datatype *type, int elements, void *stored)
+{
+    return ((MPI_Datarep_conversion_function_c *)function)(
+        items, handle_of(type, MPI_DATATYPE_NULL), elements, stored, 0, datarep->state.pointer);
+}
+
+static int register_in_c(const char *name, procedure *read, procedure *write,
+                         MPI_Datarep_extent_function *extent, void *state, bool is_large)
+{
+    const struct datarep datarep = {.measure = measure_in_c,
+                                    .convert = is_large ? convert_large_in_c : convert_in_c,
+                                    .extent_function = (procedure *)extent,
+                                    .read_function = read,
+                                    .write_function = write,
+                                    .state.pointer = state};
+    return datarep_register(name, &datarep);
+}
+
 int api_register_datarep(const char *name, MPI_Datarep_conversion_function *read,
                          MPI_Datarep_conversion_function *write,
                          MPI_Datarep_extent_function *extent, void *state)
 {
-    const struct datarep datarep = {.measure = measure_in_c,
-                                    .convert = convert_in_c,
-                                    .extent_function = (procedure *)extent,
-                                    .read_function = (procedure *)read,
-                                    .write_function = (procedure *)write,
-                                    .state.pointer = state};
-    return datarep_register(name, &datarep);
+    return register_in_c(name, (procedure *)read, (procedure *)write, extent, state, false);
+}
+
+int api_register_datarep_c(const char *name, MPI_Datarep_conversion_function_c *read,
+                           MPI_Datarep_conversion_function_c *write,
+                           MPI_Datarep_extent_function *extent, void *state)
+{
+    return register_in_c(name, (procedure *)read, (procedure *)write, extent, state, true);
 }
 
 static int measure_in_fortran(const struct datarep *datarep, struct datatype *type, MPI_Aint *bytes)

@@ -26,14 +26,14 @@ int entry_invalid(int class, const char *parameter)
     return FAIL(class, "the argument '%s' is null or invalid", parameter);
 }
 
-void *entry_allocate(size_t element_bytes, int length, const void *array, const char *parameter,
-                     int *error)
+void *entry_allocate(size_t element_bytes, MPI_Count length, const void *array,
+                     const char *parameter, int *error)
 {
     if (!array) {
         *error = entry_invalid(MPI_ERR_ARG, parameter);
         return NULL;
     }
-    void *memory = malloc((size_t)length * element_bytes);
+    void *memory = calloc((size_t)length, element_bytes);
     if (!memory)
         *error = FAIL_NO_MEMORY();
     return memory;

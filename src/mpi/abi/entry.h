@@ -6,6 +6,8 @@
 #include "abi/handle.h"
 #include "runtime/library.h"
 
+#include <limits.h>
+
 #define COLD __attribute__((cold, noinline))
 
 /* Arrays up to this length are translated on the stack. */
@@ -25,8 +27,8 @@ COLD int entry_refuse(const char *call, const char *feature, struct comm *comm);
 /* Ends the run whatever the error handler is, for a call that cannot return an error. */
 EXPORTED void pvm_mpi_refuse_fatally(const char *call, const char *feature);
 
-void *entry_allocate(size_t element_bytes, int length, const void *array, const char *parameter,
-                     int *error);
+void *entry_allocate(size_t element_bytes, MPI_Count length, const void *array,
+                     const char *parameter, int *error);
 
 static inline void entry_lock(const char *call)
 {
@@ -39,9 +41,14 @@ static inline int entry_check(void)
     return library.phase == LIBRARY_RUNNING ? MPI_SUCCESS : entry_wrong_phase();
 }
 
+static inline int entry_narrow(MPI_Count count)
+{
+    return count > INT_MAX ? MPI_UNDEFINED : (int)count;
+}
+
 /* Returns room for the translation of |array|: |few|, or memory that the caller frees. */
-static inline void *entry_array(void *few, size_t element_bytes, int length, const void *array,
-                                const char *parameter, int *error)
+static inline void *entry_array(void *few, size_t element_bytes, MPI_Count length,
+                                const void *array, const char *parameter, int *error)
 {
     if (length <= 0 || (length <= ENTRY_FEW && array))
         return few;

@@ -119,7 +119,7 @@ int api_fortran_init_thread(int required, int *provided)
 }
 
 /* Only mpi_f08 can receive the address. */
-int api_fortran_buffer_detach(void *buffer, int *size)
+int api_fortran_buffer_detach(void *buffer, MPI_Count *size)
 {
     void *address;
     return api_buffer_detach(&address, size);

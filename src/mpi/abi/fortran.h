@@ -51,7 +51,7 @@ int *fortran_weight(const int *weights);
 bool fortran_ignores(const MPI_Fint *status);
 
 /* A status has the same bytes in both languages. */
-static inline void fortran_copy_statuses(void *to, const void *from, int count)
+static inline void fortran_copy_statuses(void *to, const void *from, MPI_Count count)
 {
     if (count > 0)
         memcpy(to, from, (size_t)count * sizeof(MPI_Status));

@@ -9,14 +9,19 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 
-static inline int check_items(const void *items, int count, const struct datatype *type)
+#include <limits.h>
+#include <stdint.h>
+
+static inline int check_items(const void *items, MPI_Count count, const struct datatype *type)
 {
     if (count < 0)
-        return FAIL(MPI_ERR_COUNT, "the count %d is negative", count);
+        return FAIL(MPI_ERR_COUNT, "the count %lld is negative", count);
     if (!type)
         return FAIL(MPI_ERR_TYPE, "the datatype is null");
     if (!type->is_committed)
         return FAIL(MPI_ERR_TYPE, "the datatype has not been committed");
+    if (count > INT_MAX && type->size > (size_t)(PTRDIFF_MAX / count))
+        return FAIL(MPI_ERR_COUNT, "the size of %lld items does not fit in an MPI_Count", count);
     if (items == MPI_IN_PLACE && count > 0)
         return FAIL(MPI_ERR_BUFFER, "MPI_IN_PLACE is not allowed for this buffer");
     if (!items && count > 0 && type->size > 0 && type->true_lb == 0)
@@ -24,7 +29,7 @@ static inline int check_items(const void *items, int count, const struct datatyp
     return MPI_SUCCESS;
 }
 
-static inline int check_operand(const void *items, int count, const struct datatype *type,
+static inline int check_operand(const void *items, MPI_Count count, const struct datatype *type,
                                 const struct op *op)
 {
     TRY(check_items(items, count, type));

@@ -2,6 +2,7 @@
 /* The calls for attributes. Keys are created in abi/keyvals.c, which can call their callbacks. */
 #include "calls/api.h"
 
+#include "base/check.h"
 #include "datatype/datatype.h"
 #include "runtime/attributes.h"
 #include "runtime/comm.h"
@@ -13,21 +14,36 @@
 /* Every communicator has the predefined attributes. Returns NULL for another key. */
 static struct value *predefined_of_comm(int keyval)
 {
-    static struct value values[MPI_UNIVERSE_SIZE + 1];
-    const int numbers[] = {[MPI_TAG_UB] = MESSAGE_TAG_MAX,  [MPI_HOST] = MPI_PROC_NULL,
-                           [MPI_IO] = MPI_ANY_SOURCE,       [MPI_WTIME_IS_GLOBAL] = false,
-                           [MPI_APPNUM] = world.appnum,     [MPI_LASTUSEDCODE] = error_last_class(),
-                           [MPI_UNIVERSE_SIZE] = world.size};
-    if (keyval < 0 || keyval > MPI_UNIVERSE_SIZE)
-        return NULL;
-    values[keyval] = (struct value){.form = VALUE_INTEGER, .integer = numbers[keyval]};
-    return &values[keyval];
+    const struct {
+        int keyval, number;
+    } attributes[] = {{MPI_TAG_UB, MESSAGE_TAG_MAX},  {MPI_HOST, MPI_PROC_NULL},
+                      {MPI_IO, MPI_ANY_SOURCE},       {MPI_WTIME_IS_GLOBAL, 0},
+                      {MPI_APPNUM, world.appnum},     {MPI_LASTUSEDCODE, error_last_class()},
+                      {MPI_UNIVERSE_SIZE, world.size}};
+    static struct value values[ARRAY_LEN(attributes)];
+    for (size_t i = 0; i < ARRAY_LEN(attributes); i++) {
+        if (keyval == attributes[i].keyval) {
+            values[i] = (struct value){.form = VALUE_INTEGER, .integer = attributes[i].number};
+            return &values[i];
+        }
+    }
+    return NULL;
+}
+
+static struct value *predefined_of_win(struct win *win, int keyval)
+{
+    static const int keyvals[ARRAY_LEN(win->predefined)] = {
+        MPI_WIN_BASE, MPI_WIN_SIZE, MPI_WIN_DISP_UNIT, MPI_WIN_CREATE_FLAVOR, MPI_WIN_MODEL};
+    for (size_t i = 0; i < ARRAY_LEN(keyvals); i++)
+        if (keyval == keyvals[i])
+            return &win->predefined[i];
+    return NULL;
 }
 
 static struct value *predefined(struct object *owner, int keyval)
 {
-    if (owner->kind == OBJECT_WIN && keyval >= MPI_WIN_BASE && keyval <= MPI_WIN_MODEL)
-        return &((struct win *)owner)->predefined[keyval - MPI_WIN_BASE];
+    if (owner->kind == OBJECT_WIN)
+        return predefined_of_win((struct win *)owner, keyval);
     return owner->kind == OBJECT_COMM ? predefined_of_comm(keyval) : NULL;
 }
 

@@ -10,15 +10,16 @@ int check_blocks(const struct blocks *blocks, int count)
         return MPI_SUCCESS;
     if (!blocks->is_uneven)
         return check_items(blocks->items, blocks->count, blocks->type);
-    if (!blocks->counts || !(blocks->offsets || blocks->long_offsets))
+    if (!blocks->counts.values || !blocks->offsets.values)
         return FAIL(MPI_ERR_ARG, "the array of counts or of displacements is NULL");
     for (int i = 0; i < count; i++) {
+        const MPI_Count length = counts_at(blocks->counts, i);
         /* NOLINTNEXTLINE(*FixedAddressDereference): |blocks| is never MPI_IN_PLACE */
-        if (blocks->types && blocks->counts[i] == 0)
+        if (blocks->types && length == 0)
             continue;
         /* With a displacement, even MPI_BOTTOM is a place. */
         const void *items = blocks->items ? (const void *)blocks->items : blocks;
-        TRY(check_items(items, blocks->counts[i], blocks->types ? blocks->types[i] : blocks->type));
+        TRY(check_items(items, length, blocks->types ? blocks->types[i] : blocks->type));
     }
     return MPI_SUCCESS;
 }

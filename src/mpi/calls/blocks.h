@@ -6,13 +6,13 @@
 #include "runtime/comm.h"
 #include "schedule/movement.h"
 
-static inline struct blocks even_blocks(const void *items, int count, struct datatype *type)
+static inline struct blocks even_blocks(const void *items, MPI_Count count, struct datatype *type)
 {
     return (struct blocks){.items = (char *)items, .count = count, .type = type};
 }
 
-static inline struct blocks uneven_blocks(const void *items, const int *counts, const int *offsets,
-                                          struct datatype *type)
+static inline struct blocks uneven_blocks(const void *items, struct counts counts,
+                                          struct counts offsets, struct datatype *type)
 {
     return (struct blocks){.items = (char *)items,
                            .is_uneven = true,
@@ -21,14 +21,13 @@ static inline struct blocks uneven_blocks(const void *items, const int *counts, 
                            .type = type};
 }
 
-static inline struct blocks typed_blocks(const void *items, const int *counts, const int *offsets,
-                                         const MPI_Aint *long_offsets, struct datatype **types)
+static inline struct blocks typed_blocks(const void *items, struct counts counts,
+                                         struct counts offsets, struct datatype **types)
 {
     return (struct blocks){.items = (char *)items,
                            .is_uneven = true,
                            .counts = counts,
                            .offsets = offsets,
-                           .long_offsets = long_offsets,
                            .types = types};
 }
 

@@ -36,7 +36,7 @@ static void add_broadcast(struct schedule *schedule, struct region region, int r
     }
 }
 
-int api_ibcast(void *items, int count, struct datatype *type, int root, struct comm *comm,
+int api_ibcast(void *items, MPI_Count count, struct datatype *type, int root, struct comm *comm,
                struct request **request)
 {
     TRY(check_root(root, comm));
@@ -50,7 +50,7 @@ int api_ibcast(void *items, int count, struct datatype *type, int root, struct c
     return collective_run(schedule, request);
 }
 
-int api_bcast(void *items, int count, struct datatype *type, int root, struct comm *comm)
+int api_bcast(void *items, MPI_Count count, struct datatype *type, int root, struct comm *comm)
 {
     return api_ibcast(items, count, type, root, comm, NULL);
 }
@@ -94,8 +94,8 @@ static int scatter(const struct blocks *from, const struct blocks *to, int root,
     return collective_run(schedule, request);
 }
 
-int api_igather(const void *from, int from_count, struct datatype *from_type, void *to,
-                int to_count, struct datatype *to_type, int root, struct comm *comm,
+int api_igather(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                MPI_Count to_count, struct datatype *to_type, int root, struct comm *comm,
                 struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -103,31 +103,31 @@ int api_igather(const void *from, int from_count, struct datatype *from_type, vo
     return gather(&out, &in, root, comm, request);
 }
 
-int api_gather(const void *from, int from_count, struct datatype *from_type, void *to, int to_count,
-               struct datatype *to_type, int root, struct comm *comm)
+int api_gather(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+               MPI_Count to_count, struct datatype *to_type, int root, struct comm *comm)
 {
     return api_igather(from, from_count, from_type, to, to_count, to_type, root, comm, NULL);
 }
 
-int api_igatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                 const int to_counts[], const int to_offsets[], struct datatype *to_type, int root,
-                 struct comm *comm, struct request **request)
+int api_igatherv(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                 struct counts to_counts, struct counts to_offsets, struct datatype *to_type,
+                 int root, struct comm *comm, struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
     const struct blocks in = uneven_blocks(to, to_counts, to_offsets, to_type);
     return gather(&out, &in, root, comm, request);
 }
 
-int api_gatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                const int to_counts[], const int to_offsets[], struct datatype *to_type, int root,
-                struct comm *comm)
+int api_gatherv(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                struct counts to_counts, struct counts to_offsets, struct datatype *to_type,
+                int root, struct comm *comm)
 {
     return api_igatherv(from, from_count, from_type, to, to_counts, to_offsets, to_type, root, comm,
                         NULL);
 }
 
-int api_iscatter(const void *from, int from_count, struct datatype *from_type, void *to,
-                 int to_count, struct datatype *to_type, int root, struct comm *comm,
+int api_iscatter(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                 MPI_Count to_count, struct datatype *to_type, int root, struct comm *comm,
                  struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -135,23 +135,23 @@ int api_iscatter(const void *from, int from_count, struct datatype *from_type, v
     return scatter(&out, &in, root, comm, request);
 }
 
-int api_scatter(const void *from, int from_count, struct datatype *from_type, void *to,
-                int to_count, struct datatype *to_type, int root, struct comm *comm)
+int api_scatter(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                MPI_Count to_count, struct datatype *to_type, int root, struct comm *comm)
 {
     return api_iscatter(from, from_count, from_type, to, to_count, to_type, root, comm, NULL);
 }
 
-int api_iscatterv(const void *from, const int from_counts[], const int from_offsets[],
-                  struct datatype *from_type, void *to, int to_count, struct datatype *to_type,
-                  int root, struct comm *comm, struct request **request)
+int api_iscatterv(const void *from, struct counts from_counts, struct counts from_offsets,
+                  struct datatype *from_type, void *to, MPI_Count to_count,
+                  struct datatype *to_type, int root, struct comm *comm, struct request **request)
 {
     const struct blocks out = uneven_blocks(from, from_counts, from_offsets, from_type);
     const struct blocks in = even_blocks(to, to_count, to_type);
     return scatter(&out, &in, root, comm, request);
 }
 
-int api_scatterv(const void *from, const int from_counts[], const int from_offsets[],
-                 struct datatype *from_type, void *to, int to_count, struct datatype *to_type,
+int api_scatterv(const void *from, struct counts from_counts, struct counts from_offsets,
+                 struct datatype *from_type, void *to, MPI_Count to_count, struct datatype *to_type,
                  int root, struct comm *comm)
 {
     return api_iscatterv(from, from_counts, from_offsets, from_type, to, to_count, to_type, root,
@@ -206,8 +206,8 @@ static int alltoall(const struct blocks *from, const struct blocks *to, struct c
     return collective_run(schedule, request);
 }
 
-int api_iallgather(const void *from, int from_count, struct datatype *from_type, void *to,
-                   int to_count, struct datatype *to_type, struct comm *comm,
+int api_iallgather(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                   MPI_Count to_count, struct datatype *to_type, struct comm *comm,
                    struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -215,14 +215,14 @@ int api_iallgather(const void *from, int from_count, struct datatype *from_type,
     return allgather(&out, &in, comm, request);
 }
 
-int api_allgather(const void *from, int from_count, struct datatype *from_type, void *to,
-                  int to_count, struct datatype *to_type, struct comm *comm)
+int api_allgather(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                  MPI_Count to_count, struct datatype *to_type, struct comm *comm)
 {
     return api_iallgather(from, from_count, from_type, to, to_count, to_type, comm, NULL);
 }
 
-int api_iallgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                    const int to_counts[], const int to_offsets[], struct datatype *to_type,
+int api_iallgatherv(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                    struct counts to_counts, struct counts to_offsets, struct datatype *to_type,
                     struct comm *comm, struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -230,16 +230,16 @@ int api_iallgatherv(const void *from, int from_count, struct datatype *from_type
     return allgather(&out, &in, comm, request);
 }
 
-int api_allgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                   const int to_counts[], const int to_offsets[], struct datatype *to_type,
+int api_allgatherv(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                   struct counts to_counts, struct counts to_offsets, struct datatype *to_type,
                    struct comm *comm)
 {
     return api_iallgatherv(from, from_count, from_type, to, to_counts, to_offsets, to_type, comm,
                            NULL);
 }
 
-int api_ialltoall(const void *from, int from_count, struct datatype *from_type, void *to,
-                  int to_count, struct datatype *to_type, struct comm *comm,
+int api_ialltoall(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                  MPI_Count to_count, struct datatype *to_type, struct comm *comm,
                   struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -247,15 +247,15 @@ int api_ialltoall(const void *from, int from_count, struct datatype *from_type, 
     return alltoall(&out, &in, comm, request);
 }
 
-int api_alltoall(const void *from, int from_count, struct datatype *from_type, void *to,
-                 int to_count, struct datatype *to_type, struct comm *comm)
+int api_alltoall(const void *from, MPI_Count from_count, struct datatype *from_type, void *to,
+                 MPI_Count to_count, struct datatype *to_type, struct comm *comm)
 {
     return api_ialltoall(from, from_count, from_type, to, to_count, to_type, comm, NULL);
 }
 
-int api_ialltoallv(const void *from, const int from_counts[], const int from_offsets[],
-                   struct datatype *from_type, void *to, const int to_counts[],
-                   const int to_offsets[], struct datatype *to_type, struct comm *comm,
+int api_ialltoallv(const void *from, struct counts from_counts, struct counts from_offsets,
+                   struct datatype *from_type, void *to, struct counts to_counts,
+                   struct counts to_offsets, struct datatype *to_type, struct comm *comm,
                    struct request **request)
 {
     const struct blocks out = uneven_blocks(from, from_counts, from_offsets, from_type);
@@ -263,27 +263,27 @@ int api_ialltoallv(const void *from, const int from_counts[], const int from_off
     return alltoall(&out, &in, comm, request);
 }
 
-int api_alltoallv(const void *from, const int from_counts[], const int from_offsets[],
-                  struct datatype *from_type, void *to, const int to_counts[],
-                  const int to_offsets[], struct datatype *to_type, struct comm *comm)
+int api_alltoallv(const void *from, struct counts from_counts, struct counts from_offsets,
+                  struct datatype *from_type, void *to, struct counts to_counts,
+                  struct counts to_offsets, struct datatype *to_type, struct comm *comm)
 {
     return api_ialltoallv(from, from_counts, from_offsets, from_type, to, to_counts, to_offsets,
                           to_type, comm, NULL);
 }
 
-int api_ialltoallw(const void *from, const int from_counts[], const int from_offsets[],
-                   struct datatype **from_types, void *to, const int to_counts[],
-                   const int to_offsets[], struct datatype **to_types, struct comm *comm,
+int api_ialltoallw(const void *from, struct counts from_counts, struct counts from_offsets,
+                   struct datatype **from_types, void *to, struct counts to_counts,
+                   struct counts to_offsets, struct datatype **to_types, struct comm *comm,
                    struct request **request)
 {
-    const struct blocks out = typed_blocks(from, from_counts, from_offsets, NULL, from_types);
-    const struct blocks in = typed_blocks(to, to_counts, to_offsets, NULL, to_types);
+    const struct blocks out = typed_blocks(from, from_counts, from_offsets, from_types);
+    const struct blocks in = typed_blocks(to, to_counts, to_offsets, to_types);
     return alltoall(&out, &in, comm, request);
 }
 
-int api_alltoallw(const void *from, const int from_counts[], const int from_offsets[],
-                  struct datatype **from_types, void *to, const int to_counts[],
-                  const int to_offsets[], struct datatype **to_types, struct comm *comm)
+int api_alltoallw(const void *from, struct counts from_counts, struct counts from_offsets,
+                  struct datatype **from_types, void *to, struct counts to_counts,
+                  struct counts to_offsets, struct datatype **to_types, struct comm *comm)
 {
     return api_ialltoallw(from, from_counts, from_offsets, from_types, to, to_counts, to_offsets,
                           to_types, comm, NULL);

@@ -22,7 +22,7 @@ struct access {
     struct file *file;
     bool writes;
     const void *buf;
-    int count;
+    MPI_Count count;
     struct datatype *type;
     enum positioning positioning;
     MPI_Offset offset;
@@ -165,31 +165,31 @@ static int end(struct file *file, bool writes, enum positioning positioning, MPI
     return MPI_SUCCESS;
 }
 
-int api_file_read(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_read(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                   MPI_Status *status)
 {
     return independent(READ(INDIVIDUAL_POINTER, 0), status);
 }
 
-int api_file_iread(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_iread(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                    struct request **request)
 {
     return nonblocking(READ(INDIVIDUAL_POINTER, 0), request);
 }
 
-int api_file_read_all(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_read_all(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                       MPI_Status *status)
 {
     return collective(READ(INDIVIDUAL_POINTER, 0), status);
 }
 
-int api_file_iread_all(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_iread_all(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                        struct request **request)
 {
     return nonblocking(READ(INDIVIDUAL_POINTER, 0), request);
 }
 
-int api_file_read_all_begin(struct file *fh, void *buf, int count, struct datatype *datatype)
+int api_file_read_all_begin(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype)
 {
     return begin(READ(INDIVIDUAL_POINTER, 0));
 }
@@ -199,31 +199,31 @@ int api_file_read_all_end(struct file *fh, void *buf, MPI_Status *status)
     return end(fh, false, INDIVIDUAL_POINTER, status);
 }
 
-int api_file_read_at(struct file *fh, MPI_Offset offset, void *buf, int count,
+int api_file_read_at(struct file *fh, MPI_Offset offset, void *buf, MPI_Count count,
                      struct datatype *datatype, MPI_Status *status)
 {
     return independent(READ(EXPLICIT_OFFSET, offset), status);
 }
 
-int api_file_iread_at(struct file *fh, MPI_Offset offset, void *buf, int count,
+int api_file_iread_at(struct file *fh, MPI_Offset offset, void *buf, MPI_Count count,
                       struct datatype *datatype, struct request **request)
 {
     return nonblocking(READ(EXPLICIT_OFFSET, offset), request);
 }
 
-int api_file_read_at_all(struct file *fh, MPI_Offset offset, void *buf, int count,
+int api_file_read_at_all(struct file *fh, MPI_Offset offset, void *buf, MPI_Count count,
                          struct datatype *datatype, MPI_Status *status)
 {
     return collective(READ(EXPLICIT_OFFSET, offset), status);
 }
 
-int api_file_iread_at_all(struct file *fh, MPI_Offset offset, void *buf, int count,
+int api_file_iread_at_all(struct file *fh, MPI_Offset offset, void *buf, MPI_Count count,
                           struct datatype *datatype, struct request **request)
 {
     return nonblocking(READ(EXPLICIT_OFFSET, offset), request);
 }
 
-int api_file_read_at_all_begin(struct file *fh, MPI_Offset offset, void *buf, int count,
+int api_file_read_at_all_begin(struct file *fh, MPI_Offset offset, void *buf, MPI_Count count,
                                struct datatype *datatype)
 {
     return begin(READ(EXPLICIT_OFFSET, offset));
@@ -234,25 +234,26 @@ int api_file_read_at_all_end(struct file *fh, void *buf, MPI_Status *status)
     return end(fh, false, EXPLICIT_OFFSET, status);
 }
 
-int api_file_read_shared(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_read_shared(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                          MPI_Status *status)
 {
     return independent(READ(SHARED_POINTER, 0), status);
 }
 
-int api_file_iread_shared(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_iread_shared(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                           struct request **request)
 {
     return nonblocking(READ(SHARED_POINTER, 0), request);
 }
 
-int api_file_read_ordered(struct file *fh, void *buf, int count, struct datatype *datatype,
+int api_file_read_ordered(struct file *fh, void *buf, MPI_Count count, struct datatype *datatype,
                           MPI_Status *status)
 {
     return collective(READ(SHARED_POINTER, 0), status);
 }
 
-int api_file_read_ordered_begin(struct file *fh, void *buf, int count, struct datatype *datatype)
+int api_file_read_ordered_begin(struct file *fh, void *buf, MPI_Count count,
+                                struct datatype *datatype)
 {
     return begin(READ(SHARED_POINTER, 0));
 }
@@ -262,31 +263,32 @@ int api_file_read_ordered_end(struct file *fh, void *buf, MPI_Status *status)
     return end(fh, false, SHARED_POINTER, status);
 }
 
-int api_file_write(struct file *fh, const void *buf, int count, struct datatype *datatype,
+int api_file_write(struct file *fh, const void *buf, MPI_Count count, struct datatype *datatype,
                    MPI_Status *status)
 {
     return independent(WRITE(INDIVIDUAL_POINTER, 0), status);
 }
 
-int api_file_iwrite(struct file *fh, const void *buf, int count, struct datatype *datatype,
+int api_file_iwrite(struct file *fh, const void *buf, MPI_Count count, struct datatype *datatype,
                     struct request **request)
 {
     return nonblocking(WRITE(INDIVIDUAL_POINTER, 0), request);
 }
 
-int api_file_write_all(struct file *fh, const void *buf, int count, struct datatype *datatype,
+int api_file_write_all(struct file *fh, const void *buf, MPI_Count count, struct datatype *datatype,
                        MPI_Status *status)
 {
     return collective(WRITE(INDIVIDUAL_POINTER, 0), status);
 }
 
-int api_file_iwrite_all(struct file *fh, const void *buf, int count, struct datatype *datatype,
-                        struct request **request)
+int api_file_iwrite_all(struct file *fh, const void *buf, MPI_Count count,
+                        struct datatype *datatype, struct request **request)
 {
     return nonblocking(WRITE(INDIVIDUAL_POINTER, 0), request);
 }
 
-int api_file_write_all_begin(struct file *fh, const void *buf, int count, struct datatype *datatype)
+int api_file_write_all_begin(struct file *fh, const void *buf, MPI_Count count,
+                             struct datatype *datatype)
 {
     return begin(WRITE(INDIVIDUAL_POINTER, 0));
 }
@@ -296,32 +298,32 @@ int api_file_write_all_end(struct file *fh, const void *buf, MPI_Status *status)
     return end(fh, true, INDIVIDUAL_POINTER, status);
 }
 
-int api_file_write_at(struct file *fh, MPI_Offset offset, const void *buf, int count,
+int api_file_write_at(struct file *fh, MPI_Offset offset, const void *buf, MPI_Count count,
                       struct datatype *datatype, MPI_Status *status)
 {
     return independent(WRITE(EXPLICIT_OFFSET, offset), status);
 }
 
-int api_file_iwrite_at(struct file *fh, MPI_Offset offset, const void *buf, int count,
+int api_file_iwrite_at(struct file *fh, MPI_Offset offset, const void *buf, MPI_Count count,
                        struct datatype *datatype, struct request **request)
 {
     return nonblocking(WRITE(EXPLICIT_OFFSET, offset), request);
 }
 
-int api_file_write_at_all(struct file *fh, MPI_Offset offset, const void *buf, int count,
+int api_file_write_at_all(struct file *fh, MPI_Offset offset, const void *buf, MPI_Count count,
                           struct datatype *datatype, MPI_Status *status)
 {
     return collective(WRITE(EXPLICIT_OFFSET, offset), status);
 }
 
-int api_file_iwrite_at_all(struct file *fh, MPI_Offset offset, const void *buf, int count,
+int api_file_iwrite_at_all(struct file *fh, MPI_Offset offset, const void *buf, MPI_Count count,
                            struct datatype *datatype, struct request **request)
 {
     return nonblocking(WRITE(EXPLICIT_OFFSET, offset), request);
 }
 
-int api_file_write_at_all_begin(struct file *fh, MPI_Offset offset, const void *buf, int count,
-                                struct datatype *datatype)
+int api_file_write_at_all_begin(struct file *fh, MPI_Offset offset, const void *buf,
+                                MPI_Count count, struct datatype *datatype)
 {
     return begin(WRITE(EXPLICIT_OFFSET, offset));
 }
@@ -331,25 +333,25 @@ int api_file_write_at_all_end(struct file *fh, const void *buf, MPI_Status *stat
     return end(fh, true, EXPLICIT_OFFSET, status);
 }
 
-int api_file_write_shared(struct file *fh, const void *buf, int count, struct datatype *datatype,
-                          MPI_Status *status)
+int api_file_write_shared(struct file *fh, const void *buf, MPI_Count count,
+                          struct datatype *datatype, MPI_Status *status)
 {
     return independent(WRITE(SHARED_POINTER, 0), status);
 }
 
-int api_file_iwrite_shared(struct file *fh, const void *buf, int count, struct datatype *datatype,
-                           struct request **request)
+int api_file_iwrite_shared(struct file *fh, const void *buf, MPI_Count count,
+                           struct datatype *datatype, struct request **request)
 {
     return nonblocking(WRITE(SHARED_POINTER, 0), request);
 }
 
-int api_file_write_ordered(struct file *fh, const void *buf, int count, struct datatype *datatype,
-                           MPI_Status *status)
+int api_file_write_ordered(struct file *fh, const void *buf, MPI_Count count,
+                           struct datatype *datatype, MPI_Status *status)
 {
     return collective(WRITE(SHARED_POINTER, 0), status);
 }
 
-int api_file_write_ordered_begin(struct file *fh, const void *buf, int count,
+int api_file_write_ordered_begin(struct file *fh, const void *buf, MPI_Count count,
                                  struct datatype *datatype)
 {
     return begin(WRITE(SHARED_POINTER, 0));

@@ -219,8 +219,9 @@ static int deliver_ends(struct comm *comm, const struct edge_end *ends, int coun
     int error = api_alltoall(out.counts, 1, type, in.counts, 1, type, comm);
     make_room(&in, size);
     if (error == MPI_SUCCESS)
-        error = api_alltoallv(out.ends, out.counts, out.offsets, type, in.ends, in.counts,
-                              in.offsets, type, comm);
+        error = api_alltoallv(out.ends, counts_of_ints(out.counts), counts_of_ints(out.offsets),
+                              type, in.ends, counts_of_ints(in.counts), counts_of_ints(in.offsets),
+                              type, comm);
     struct neighbours *sides[] = {&graph->sources, &graph->destinations};
     for (size_t i = 0; i < ARRAY_LEN(sides); i++) {
         sides[i]->ranks = world_calloc((size_t)in.total, sizeof(int));

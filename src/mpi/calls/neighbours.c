@@ -32,23 +32,24 @@ static int exchange(const struct blocks *from, bool has_one_block, const struct 
     return collective_run(schedule, request);
 }
 
-int api_ineighbor_allgather(const void *from, int from_count, struct datatype *from_type, void *to,
-                            int to_count, struct datatype *to_type, struct comm *comm,
-                            struct request **request)
+int api_ineighbor_allgather(const void *from, MPI_Count from_count, struct datatype *from_type,
+                            void *to, MPI_Count to_count, struct datatype *to_type,
+                            struct comm *comm, struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
     const struct blocks in = even_blocks(to, to_count, to_type);
     return exchange(&out, true, &in, comm, request);
 }
 
-int api_neighbor_allgather(const void *from, int from_count, struct datatype *from_type, void *to,
-                           int to_count, struct datatype *to_type, struct comm *comm)
+int api_neighbor_allgather(const void *from, MPI_Count from_count, struct datatype *from_type,
+                           void *to, MPI_Count to_count, struct datatype *to_type,
+                           struct comm *comm)
 {
     return api_ineighbor_allgather(from, from_count, from_type, to, to_count, to_type, comm, NULL);
 }
 
-int api_ineighbor_allgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                             const int to_counts[], const int to_offsets[],
+int api_ineighbor_allgatherv(const void *from, MPI_Count from_count, struct datatype *from_type,
+                             void *to, struct counts to_counts, struct counts to_offsets,
                              struct datatype *to_type, struct comm *comm, struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
@@ -56,32 +57,32 @@ int api_ineighbor_allgatherv(const void *from, int from_count, struct datatype *
     return exchange(&out, true, &in, comm, request);
 }
 
-int api_neighbor_allgatherv(const void *from, int from_count, struct datatype *from_type, void *to,
-                            const int to_counts[], const int to_offsets[], struct datatype *to_type,
-                            struct comm *comm)
+int api_neighbor_allgatherv(const void *from, MPI_Count from_count, struct datatype *from_type,
+                            void *to, struct counts to_counts, struct counts to_offsets,
+                            struct datatype *to_type, struct comm *comm)
 {
     return api_ineighbor_allgatherv(from, from_count, from_type, to, to_counts, to_offsets, to_type,
                                     comm, NULL);
 }
 
-int api_ineighbor_alltoall(const void *from, int from_count, struct datatype *from_type, void *to,
-                           int to_count, struct datatype *to_type, struct comm *comm,
-                           struct request **request)
+int api_ineighbor_alltoall(const void *from, MPI_Count from_count, struct datatype *from_type,
+                           void *to, MPI_Count to_count, struct datatype *to_type,
+                           struct comm *comm, struct request **request)
 {
     const struct blocks out = even_blocks(from, from_count, from_type);
     const struct blocks in = even_blocks(to, to_count, to_type);
     return exchange(&out, false, &in, comm, request);
 }
 
-int api_neighbor_alltoall(const void *from, int from_count, struct datatype *from_type, void *to,
-                          int to_count, struct datatype *to_type, struct comm *comm)
+int api_neighbor_alltoall(const void *from, MPI_Count from_count, struct datatype *from_type,
+                          void *to, MPI_Count to_count, struct datatype *to_type, struct comm *comm)
 {
     return api_ineighbor_alltoall(from, from_count, from_type, to, to_count, to_type, comm, NULL);
 }
 
-int api_ineighbor_alltoallv(const void *from, const int from_counts[], const int from_offsets[],
-                            struct datatype *from_type, void *to, const int to_counts[],
-                            const int to_offsets[], struct datatype *to_type, struct comm *comm,
+int api_ineighbor_alltoallv(const void *from, struct counts from_counts, struct counts from_offsets,
+                            struct datatype *from_type, void *to, struct counts to_counts,
+                            struct counts to_offsets, struct datatype *to_type, struct comm *comm,
                             struct request **request)
 {
     const struct blocks out = uneven_blocks(from, from_counts, from_offsets, from_type);
@@ -89,28 +90,29 @@ int api_ineighbor_alltoallv(const void *from, const int from_counts[], const int
     return exchange(&out, false, &in, comm, request);
 }
 
-int api_neighbor_alltoallv(const void *from, const int from_counts[], const int from_offsets[],
-                           struct datatype *from_type, void *to, const int to_counts[],
-                           const int to_offsets[], struct datatype *to_type, struct comm *comm)
+int api_neighbor_alltoallv(const void *from, struct counts from_counts, struct counts from_offsets,
+                           struct datatype *from_type, void *to, struct counts to_counts,
+                           struct counts to_offsets, struct datatype *to_type, struct comm *comm)
 {
     return api_ineighbor_alltoallv(from, from_counts, from_offsets, from_type, to, to_counts,
                                    to_offsets, to_type, comm, NULL);
 }
 
-int api_ineighbor_alltoallw(const void *from, const int from_counts[],
+int api_ineighbor_alltoallw(const void *from, struct counts from_counts,
                             const MPI_Aint from_offsets[], struct datatype **from_types, void *to,
-                            const int to_counts[], const MPI_Aint to_offsets[],
+                            struct counts to_counts, const MPI_Aint to_offsets[],
                             struct datatype **to_types, struct comm *comm, struct request **request)
 {
-    const struct blocks out = typed_blocks(from, from_counts, NULL, from_offsets, from_types);
-    const struct blocks in = typed_blocks(to, to_counts, NULL, to_offsets, to_types);
+    const struct blocks out = typed_blocks(from, from_counts, counts_of_wide(from_offsets),
+                                           from_types);
+    const struct blocks in = typed_blocks(to, to_counts, counts_of_wide(to_offsets), to_types);
     return exchange(&out, false, &in, comm, request);
 }
 
-int api_neighbor_alltoallw(const void *from, const int from_counts[], const MPI_Aint from_offsets[],
-                           struct datatype **from_types, void *to, const int to_counts[],
-                           const MPI_Aint to_offsets[], struct datatype **to_types,
-                           struct comm *comm)
+int api_neighbor_alltoallw(const void *from, struct counts from_counts,
+                           const MPI_Aint from_offsets[], struct datatype **from_types, void *to,
+                           struct counts to_counts, const MPI_Aint to_offsets[],
+                           struct datatype **to_types, struct comm *comm)
 {
     return api_ineighbor_alltoallw(from, from_counts, from_offsets, from_types, to, to_counts,
                                    to_offsets, to_types, comm, NULL);

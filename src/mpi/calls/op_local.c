@@ -19,7 +19,7 @@ int api_op_free(struct op **op)
     return MPI_SUCCESS;
 }
 
-int api_reduce_local(const void *inbuf, void *inoutbuf, int count, struct datatype *datatype,
+int api_reduce_local(const void *inbuf, void *inoutbuf, MPI_Count count, struct datatype *datatype,
                      struct op *op)
 {
     TRY(check_items(inbuf, count, datatype));

@@ -7,16 +7,15 @@
 #include "datatype/strips.h"
 #include "runtime/types.h"
 
-#include <limits.h>
 #include <stdckdint.h>
 #include <string.h>
 
-static int measure(int count, size_t item_bytes, MPI_Aint *bytes)
+static int measure(MPI_Count count, size_t item_bytes, MPI_Aint *bytes)
 {
     if (count < 0)
-        return FAIL(MPI_ERR_COUNT, "the count is %d, and must not be negative", count);
+        return FAIL(MPI_ERR_COUNT, "the count is %lld, and must not be negative", count);
     if (ckd_mul(bytes, count, item_bytes))
-        return FAIL(MPI_ERR_COUNT, "the size of %d items does not fit in an MPI_Aint", count);
+        return FAIL(MPI_ERR_COUNT, "the size of %lld items does not fit in an MPI_Aint", count);
     return MPI_SUCCESS;
 }
 
@@ -42,46 +41,46 @@ static int check_datarep(const char *datarep)
     return MPI_SUCCESS;
 }
 
-int api_pack(const void *inbuf, int incount, struct datatype *datatype, void *outbuf, int outsize,
-             int *position, struct comm *comm)
+int api_pack(const void *inbuf, MPI_Count incount, struct datatype *datatype, void *outbuf,
+             MPI_Count outsize, MPI_Count *position, struct comm *comm)
 {
     MPI_Aint bytes;
     TRY(check_items(inbuf, incount, datatype));
     TRY(measure(incount, datatype->size, &bytes));
     TRY(check_room(outbuf, outsize, *position, bytes));
     datatype_pack(datatype, inbuf, 0, address_at(outbuf, *position), (size_t)bytes);
-    *position += (int)bytes;
+    *position += bytes;
     return MPI_SUCCESS;
 }
 
-int api_unpack(const void *inbuf, int insize, int *position, void *outbuf, int outcount,
-               struct datatype *datatype, struct comm *comm)
+int api_unpack(const void *inbuf, MPI_Count insize, MPI_Count *position, void *outbuf,
+               MPI_Count outcount, struct datatype *datatype, struct comm *comm)
 {
     MPI_Aint bytes;
     TRY(check_items(outbuf, outcount, datatype));
     TRY(measure(outcount, datatype->size, &bytes));
     TRY(check_room(inbuf, insize, *position, bytes));
     datatype_unpack(datatype, outbuf, 0, address_at(inbuf, *position), (size_t)bytes);
-    *position += (int)bytes;
+    *position += bytes;
     return MPI_SUCCESS;
 }
 
-int api_pack_size(int incount, struct datatype *datatype, struct comm *comm, int *size)
+int api_pack_size(MPI_Count incount, struct datatype *datatype, struct comm *comm, MPI_Count *size)
 {
     MPI_Aint bytes;
     TRY(measure(incount, datatype->size, &bytes));
-    *size = bytes > INT_MAX ? MPI_UNDEFINED : (int)bytes;
+    *size = bytes;
     return MPI_SUCCESS;
 }
 
-int api_pack_external_size(const char *datarep, int incount, struct datatype *datatype,
+int api_pack_external_size(const char *datarep, MPI_Count incount, struct datatype *datatype,
                            MPI_Aint *size)
 {
     TRY(check_datarep(datarep));
     return measure(incount, datatype->external_size, size);
 }
 
-int api_pack_external(const char *datarep, const void *inbuf, int incount,
+int api_pack_external(const char *datarep, const void *inbuf, MPI_Count incount,
                       struct datatype *datatype, void *outbuf, MPI_Aint outsize, MPI_Aint *position)
 {
     MPI_Aint bytes;
@@ -95,7 +94,7 @@ int api_pack_external(const char *datarep, const void *inbuf, int incount,
 }
 
 int api_unpack_external(const char *datarep, const void *inbuf, MPI_Aint insize, MPI_Aint *position,
-                        void *outbuf, int outcount, struct datatype *datatype)
+                        void *outbuf, MPI_Count outcount, struct datatype *datatype)
 {
     MPI_Aint bytes;
     TRY(check_items(outbuf, outcount, datatype));

@@ -65,7 +65,7 @@ int api_mprobe(int source, int tag, struct comm *comm, struct message **message,
     return api_improbe(source, tag, comm, NULL, message, status);
 }
 
-int api_imrecv(void *items, int count, struct datatype *type, struct message **message,
+int api_imrecv(void *items, MPI_Count count, struct datatype *type, struct message **message,
                struct request **request)
 {
     if (!*message)
@@ -83,7 +83,7 @@ int api_imrecv(void *items, int count, struct datatype *type, struct message **m
     return MPI_SUCCESS;
 }
 
-int api_mrecv(void *items, int count, struct datatype *type, struct message **message,
+int api_mrecv(void *items, MPI_Count count, struct datatype *type, struct message **message,
               MPI_Status *status)
 {
     struct request *request;

@@ -18,7 +18,7 @@ static struct region region_of(const void *items, size_t count, struct datatype 
     return (struct region){(char *)items, count, type};
 }
 
-int api_ireduce(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_ireduce(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                 int root, struct comm *comm, struct request **request)
 {
     TRY(check_root(root, comm));
@@ -40,14 +40,14 @@ int api_ireduce(const void *from, void *to, int count, struct datatype *type, st
     return collective_run(schedule, request);
 }
 
-int api_reduce(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_reduce(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                int root, struct comm *comm)
 {
     return api_ireduce(from, to, count, type, op, root, comm, NULL);
 }
 
-int api_iallreduce(const void *from, void *to, int count, struct datatype *type, struct op *op,
-                   struct comm *comm, struct request **request)
+int api_iallreduce(const void *from, void *to, MPI_Count count, struct datatype *type,
+                   struct op *op, struct comm *comm, struct request **request)
 {
     from = source_of(from, to, comm);
     TRY(check_operand(from, count, type, op));
@@ -62,21 +62,21 @@ int api_iallreduce(const void *from, void *to, int count, struct datatype *type,
     return collective_run(schedule, request);
 }
 
-int api_allreduce(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_allreduce(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                   struct comm *comm)
 {
     return api_iallreduce(from, to, count, type, op, comm, NULL);
 }
 
 /* Each rank gets |count| items, unless there are |counts|. */
-static int reduce_scatter(const void *from, void *to, int count, const int *counts,
+static int reduce_scatter(const void *from, void *to, MPI_Count count, struct counts counts,
                           struct datatype *type, struct op *op, struct comm *comm,
                           struct request **request)
 {
     size_t total = 0;
     from = source_of(from, to, comm);
     for (int rank = 0; rank < comm->group->size; rank++) {
-        const int share = counts ? counts[rank] : count;
+        const MPI_Count share = counts.values ? counts_at(counts, rank) : count;
         TRY(check_operand(from, share, type, op));
         total += (size_t)share;
     }
@@ -87,32 +87,33 @@ static int reduce_scatter(const void *from, void *to, int count, const int *coun
     return collective_run(schedule, request);
 }
 
-int api_ireduce_scatter(const void *from, void *to, const int counts[], struct datatype *type,
+int api_ireduce_scatter(const void *from, void *to, struct counts counts, struct datatype *type,
                         struct op *op, struct comm *comm, struct request **request)
 {
-    TRY(check_array(counts, comm->group->size, "counts"));
-    return reduce_scatter(from, to, counts[comm->group->rank], counts, type, op, comm, request);
+    TRY(check_array(counts.values, comm->group->size, "counts"));
+    return reduce_scatter(from, to, counts_at(counts, comm->group->rank), counts, type, op, comm,
+                          request);
 }
 
-int api_reduce_scatter(const void *from, void *to, const int counts[], struct datatype *type,
+int api_reduce_scatter(const void *from, void *to, struct counts counts, struct datatype *type,
                        struct op *op, struct comm *comm)
 {
     return api_ireduce_scatter(from, to, counts, type, op, comm, NULL);
 }
 
-int api_ireduce_scatter_block(const void *from, void *to, int count, struct datatype *type,
+int api_ireduce_scatter_block(const void *from, void *to, MPI_Count count, struct datatype *type,
                               struct op *op, struct comm *comm, struct request **request)
 {
-    return reduce_scatter(from, to, count, NULL, type, op, comm, request);
+    return reduce_scatter(from, to, count, (struct counts){}, type, op, comm, request);
 }
 
-int api_reduce_scatter_block(const void *from, void *to, int count, struct datatype *type,
+int api_reduce_scatter_block(const void *from, void *to, MPI_Count count, struct datatype *type,
                              struct op *op, struct comm *comm)
 {
     return api_ireduce_scatter_block(from, to, count, type, op, comm, NULL);
 }
 
-static int scan(const void *from, void *to, int count, struct datatype *type, struct op *op,
+static int scan(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                 bool is_exclusive, struct comm *comm, struct request **request)
 {
     from = source_of(from, to, comm);
@@ -126,25 +127,25 @@ static int scan(const void *from, void *to, int count, struct datatype *type, st
     return collective_run(schedule, request);
 }
 
-int api_iscan(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_iscan(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
               struct comm *comm, struct request **request)
 {
     return scan(from, to, count, type, op, false, comm, request);
 }
 
-int api_scan(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_scan(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
              struct comm *comm)
 {
     return api_iscan(from, to, count, type, op, comm, NULL);
 }
 
-int api_iexscan(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_iexscan(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                 struct comm *comm, struct request **request)
 {
     return scan(from, to, count, type, op, true, comm, request);
 }
 
-int api_exscan(const void *from, void *to, int count, struct datatype *type, struct op *op,
+int api_exscan(const void *from, void *to, MPI_Count count, struct datatype *type, struct op *op,
                struct comm *comm)
 {
     return api_iexscan(from, to, count, type, op, comm, NULL);

@@ -49,14 +49,14 @@ static int run_blocking(const struct posting *posting, MPI_Status *status)
     return unpin(posting, posting_outcome(posting, &transfer, status));
 }
 
-FLATTEN int api_send(const void *items, int count, struct datatype *type, int dest, int tag,
+FLATTEN int api_send(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                      struct comm *comm)
 {
     return run_blocking(&(struct posting){REQUEST_SEND, items, count, type, dest, tag, comm},
                         MPI_STATUS_IGNORE);
 }
 
-int api_bsend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_bsend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
               struct comm *comm)
 {
     return run_blocking(
@@ -64,7 +64,7 @@ int api_bsend(const void *items, int count, struct datatype *type, int dest, int
         MPI_STATUS_IGNORE);
 }
 
-int api_ssend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_ssend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
               struct comm *comm)
 {
     return run_blocking(
@@ -72,21 +72,21 @@ int api_ssend(const void *items, int count, struct datatype *type, int dest, int
         MPI_STATUS_IGNORE);
 }
 
-int api_rsend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_rsend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
               struct comm *comm)
 {
     return api_send(items, count, type, dest, tag, comm);
 }
 
-FLATTEN int api_recv(void *items, int count, struct datatype *type, int source, int tag,
+FLATTEN int api_recv(void *items, MPI_Count count, struct datatype *type, int source, int tag,
                      struct comm *comm, MPI_Status *status)
 {
     return run_blocking(&(struct posting){REQUEST_RECEIVE, items, count, type, source, tag, comm},
                         status);
 }
 
-int api_sendrecv(const void *from, int from_count, struct datatype *from_type, int dest,
-                 int send_tag, void *to, int to_count, struct datatype *to_type, int source,
+int api_sendrecv(const void *from, MPI_Count from_count, struct datatype *from_type, int dest,
+                 int send_tag, void *to, MPI_Count to_count, struct datatype *to_type, int source,
                  int receive_tag, struct comm *comm, MPI_Status *status)
 {
     const struct posting out = {REQUEST_SEND, from, from_count, from_type, dest, send_tag, comm};
@@ -104,8 +104,9 @@ int api_sendrecv(const void *from, int from_count, struct datatype *from_type, i
     return unpin(&in, posting_outcome(&in, &receive, status));
 }
 
-int api_sendrecv_replace(void *items, int count, struct datatype *type, int dest, int send_tag,
-                         int source, int receive_tag, struct comm *comm, MPI_Status *status)
+int api_sendrecv_replace(void *items, MPI_Count count, struct datatype *type, int dest,
+                         int send_tag, int source, int receive_tag, struct comm *comm,
+                         MPI_Status *status)
 {
     const struct posting out = {REQUEST_SEND, items, count, type, dest, send_tag, comm};
     const struct posting in = {REQUEST_RECEIVE, items, count, type, source, receive_tag, comm};
@@ -127,12 +128,12 @@ int api_sendrecv_replace(void *items, int count, struct datatype *type, int dest
     return error;
 }
 
-int api_buffer_attach(void *buffer, int size)
+int api_buffer_attach(void *buffer, MPI_Count size)
 {
     return buffered_attach(buffer, size);
 }
 
-int api_buffer_detach(void *address, int *size)
+int api_buffer_detach(void *address, MPI_Count *size)
 {
     return address ? buffered_detach(address, size) : FAIL(MPI_ERR_ARG, "the address is NULL");
 }
@@ -159,35 +160,35 @@ static int run_nonblocking(const struct posting *posting, struct request **resul
     return error;
 }
 
-int api_isend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_isend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
               struct comm *comm, struct request **request)
 {
     return run_nonblocking(&(struct posting){REQUEST_SEND, items, count, type, dest, tag, comm},
                            request);
 }
 
-int api_ibsend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_ibsend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                struct comm *comm, struct request **request)
 {
     return run_nonblocking(
         &(struct posting){REQUEST_BUFFERED_SEND, items, count, type, dest, tag, comm}, request);
 }
 
-int api_issend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_issend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                struct comm *comm, struct request **request)
 {
     return run_nonblocking(
         &(struct posting){REQUEST_SYNCHRONOUS_SEND, items, count, type, dest, tag, comm}, request);
 }
 
-int api_irsend(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_irsend(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                struct comm *comm, struct request **request)
 {
     return api_isend(items, count, type, dest, tag, comm, request);
 }
 
-int api_irecv(void *items, int count, struct datatype *type, int source, int tag, struct comm *comm,
-              struct request **request)
+int api_irecv(void *items, MPI_Count count, struct datatype *type, int source, int tag,
+              struct comm *comm, struct request **request)
 {
     return run_nonblocking(
         &(struct posting){REQUEST_RECEIVE, items, count, type, source, tag, comm}, request);
@@ -203,34 +204,34 @@ static int make_persistent(const struct posting *posting, struct request **reque
     return MPI_SUCCESS;
 }
 
-int api_send_init(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_send_init(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                   struct comm *comm, struct request **request)
 {
     return make_persistent(&(struct posting){REQUEST_SEND, items, count, type, dest, tag, comm},
                            request);
 }
 
-int api_bsend_init(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_bsend_init(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                    struct comm *comm, struct request **request)
 {
     return make_persistent(
         &(struct posting){REQUEST_BUFFERED_SEND, items, count, type, dest, tag, comm}, request);
 }
 
-int api_ssend_init(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_ssend_init(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                    struct comm *comm, struct request **request)
 {
     return make_persistent(
         &(struct posting){REQUEST_SYNCHRONOUS_SEND, items, count, type, dest, tag, comm}, request);
 }
 
-int api_rsend_init(const void *items, int count, struct datatype *type, int dest, int tag,
+int api_rsend_init(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                    struct comm *comm, struct request **request)
 {
     return api_send_init(items, count, type, dest, tag, comm, request);
 }
 
-int api_recv_init(void *items, int count, struct datatype *type, int source, int tag,
+int api_recv_init(void *items, MPI_Count count, struct datatype *type, int source, int tag,
                   struct comm *comm, struct request **request)
 {
     return make_persistent(

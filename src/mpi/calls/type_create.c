@@ -4,60 +4,71 @@
 
 #include "base/mem.h"
 #include "calls/arguments.h"
+#include "calls/type_contents.h"
 #include "datatype/construct.h"
 #include "runtime/attributes.h"
 #include "runtime/types.h"
 
 #include <stdckdint.h>
-#include <string.h>
-
-_Static_assert(ORDER_C == MPI_ORDER_C && ORDER_FORTRAN == MPI_ORDER_FORTRAN, "orders");
-_Static_assert(DISTRIBUTE_BLOCK == MPI_DISTRIBUTE_BLOCK, "block");
-_Static_assert(DISTRIBUTE_CYCLIC == MPI_DISTRIBUTE_CYCLIC, "cyclic");
-_Static_assert(DISTRIBUTE_NONE == MPI_DISTRIBUTE_NONE, "none");
-_Static_assert(DISTRIBUTE_DEFAULT_LENGTH == MPI_DISTRIBUTE_DFLT_DARG, "default");
 
 enum { INTEGER_ARGUMENTS_MAX = 8 };
+/* The sums of an array's indexes do not overflow below this size. */
+static constexpr MPI_Count DIMENSION_MAX = (MPI_Count)1 << 61;
+
+struct numbers {
+    struct counts values;
+    MPI_Count count;
+};
+
+#define ONE(number) {counts_of_wide(&(MPI_Count){number}), 1}
 
 /* The arguments of a constructor. The integers are still separate numbers and arrays. */
 struct arguments {
     enum combiner combiner;
-    struct {
-        const int *values;
-        int count;
-    } integers[INTEGER_ARGUMENTS_MAX];
-    const MPI_Aint *addresses;
-    int address_count;
+    bool is_large;
+    struct numbers integers[INTEGER_ARGUMENTS_MAX], addresses;
     struct datatype *const *types;
-    int type_count;
+    MPI_Count type_count;
 };
+
+static int add_length(struct numbers numbers, int *total)
+{
+    if (numbers.count > 0 && !numbers.values.values)
+        return FAIL(MPI_ERR_ARG, "an array is NULL");
+    if (ckd_add(total, *total, numbers.count))
+        return FAIL(MPI_ERR_COUNT, "the datatype has too many blocks");
+    return MPI_SUCCESS;
+}
+
+static ptrdiff_t *append(ptrdiff_t *next, struct numbers numbers)
+{
+    for (ptrdiff_t i = 0; i < numbers.count; i++)
+        *next++ = counts_at(numbers.values, i);
+    return next;
+}
 
 static int create(const struct arguments *arguments, struct datatype **newtype)
 {
-    int count = 0;
-    for (int i = 0; i < INTEGER_ARGUMENTS_MAX; i++) {
-        if (arguments->integers[i].count > 0 && !arguments->integers[i].values)
-            return FAIL(MPI_ERR_ARG, "an array is NULL");
-        if (ckd_add(&count, count, arguments->integers[i].count))
-            return FAIL(MPI_ERR_COUNT, "the datatype has too many blocks");
-    }
-    if (arguments->address_count > 0 && !arguments->addresses)
-        return FAIL(MPI_ERR_ARG, "the array of displacements is NULL");
-    int *integers = mem_calloc((size_t)count, sizeof(*integers)), *next = integers;
-    if (!integers)
-        return FAIL_NO_MEMORY();
+    struct contents contents = {.combiner = arguments->combiner,
+                                .is_large = arguments->is_large,
+                                .address_count = (int)arguments->addresses.count,
+                                .type_count = (int)arguments->type_count,
+                                .types = (struct datatype **)arguments->types};
     for (int i = 0; i < INTEGER_ARGUMENTS_MAX; i++)
-        for (int j = 0; j < arguments->integers[i].count; j++)
-            *next++ = arguments->integers[i].values[j];
-    const struct contents contents = {.combiner = arguments->combiner,
-                                      .integer_count = count,
-                                      .address_count = arguments->address_count,
-                                      .type_count = arguments->type_count,
-                                      .integers = integers,
-                                      .addresses = (ptrdiff_t *)arguments->addresses,
-                                      .types = (struct datatype **)arguments->types};
+        TRY(add_length(arguments->integers[i], &contents.integer_count));
+    int total = contents.integer_count;
+    TRY(add_length(arguments->addresses, &total));
+    contents.integers = mem_calloc((size_t)total, sizeof(*contents.integers));
+    if (!contents.integers)
+        return FAIL_NO_MEMORY();
+    contents.addresses = contents.integers;
+    for (int i = 0; i < INTEGER_ARGUMENTS_MAX; i++)
+        contents.addresses = append(contents.addresses, arguments->integers[i]);
+    append(contents.addresses, arguments->addresses);
+    for (int i = 0; i < contents.integer_count; i++)
+        contents.integers[i] = contents_translate(&contents, i, contents.integers[i], true);
     const enum derive_result result = construct(&contents, newtype);
-    mem_free(integers);
+    mem_free(contents.integers);
     return derive_error(result);
 }
 
@@ -69,103 +80,109 @@ static int create_from(struct datatype *oldtype, struct arguments arguments,
     return create(&arguments, newtype);
 }
 
-static int check_lengths(int count, const int lengths[], int length_count)
+/* A constructor of blocks has their number and their lengths as its first arguments. */
+static int check_lengths(const struct arguments *arguments)
 {
+    const ptrdiff_t count = counts_at(arguments->integers[0].values, 0);
+    const struct numbers lengths = arguments->integers[1];
     if (count < 0)
-        return FAIL(MPI_ERR_COUNT, "the count is %d, and must not be negative", count);
-    for (int i = 0; lengths && i < length_count; i++)
-        if (lengths[i] < 0)
-            return FAIL(MPI_ERR_ARG, "the length of block %d is %d, and must not be negative", i,
-                        lengths[i]);
+        return FAIL(MPI_ERR_COUNT, "the count is %td, and must not be negative", count);
+    for (ptrdiff_t i = 0; lengths.values.values && i < lengths.count; i++)
+        if (counts_at(lengths.values, i) < 0)
+            return FAIL(MPI_ERR_ARG, "the length of block %td is %td, and must not be negative", i,
+                        counts_at(lengths.values, i));
     return MPI_SUCCESS;
 }
 
-int api_type_contiguous(int count, struct datatype *oldtype, struct datatype **newtype)
+static int create_blocks(struct datatype *oldtype, const struct arguments *arguments,
+                         struct datatype **newtype)
 {
-    const struct arguments arguments = {.combiner = COMBINER_CONTIGUOUS, .integers = {{&count, 1}}};
-    TRY(check_lengths(count, NULL, 0));
-    return create_from(oldtype, arguments, newtype);
+    TRY(check_lengths(arguments));
+    return create_from(oldtype, *arguments, newtype);
 }
 
-int api_type_vector(int count, int blocklength, int stride, struct datatype *oldtype,
-                    struct datatype **newtype)
+int api_type_contiguous(MPI_Count count, struct datatype *oldtype, struct datatype **newtype,
+                        bool is_large)
+{
+    const struct arguments arguments = {
+        .combiner = COMBINER_CONTIGUOUS, .is_large = is_large, .integers = {ONE(count)}};
+    return create_blocks(oldtype, &arguments, newtype);
+}
+
+int api_type_vector(MPI_Count count, MPI_Count length, MPI_Count stride, struct datatype *oldtype,
+                    struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_VECTOR,
-                                        .integers = {{&count, 1}, {&blocklength, 1}, {&stride, 1}}};
-    TRY(check_lengths(count, &blocklength, 1));
-    return create_from(oldtype, arguments, newtype);
+                                        .is_large = is_large,
+                                        .integers = {ONE(count), ONE(length), ONE(stride)}};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_create_hvector(int count, int blocklength, MPI_Aint stride, struct datatype *oldtype,
-                            struct datatype **newtype)
+int api_type_create_hvector(MPI_Count count, MPI_Count length, MPI_Aint stride,
+                            struct datatype *oldtype, struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_HVECTOR,
-                                        .integers = {{&count, 1}, {&blocklength, 1}},
-                                        .addresses = &stride,
-                                        .address_count = 1};
-    TRY(check_lengths(count, &blocklength, 1));
-    return create_from(oldtype, arguments, newtype);
+                                        .is_large = is_large,
+                                        .integers = {ONE(count), ONE(length)},
+                                        .addresses = ONE(stride)};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_indexed(int count, const int array_of_blocklengths[],
-                     const int array_of_displacements[], struct datatype *oldtype,
-                     struct datatype **newtype)
+int api_type_indexed(MPI_Count count, struct counts lengths, struct counts displacements,
+                     struct datatype *oldtype, struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {
         .combiner = COMBINER_INDEXED,
-        .integers = {{&count, 1}, {array_of_blocklengths, count}, {array_of_displacements, count}}};
-    TRY(check_lengths(count, array_of_blocklengths, count));
-    return create_from(oldtype, arguments, newtype);
+        .is_large = is_large,
+        .integers = {ONE(count), {lengths, count}, {displacements, count}}};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_create_hindexed(int count, const int array_of_blocklengths[],
-                             const MPI_Aint array_of_displacements[], struct datatype *oldtype,
-                             struct datatype **newtype)
+int api_type_create_hindexed(MPI_Count count, struct counts lengths, struct counts displacements,
+                             struct datatype *oldtype, struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_HINDEXED,
-                                        .integers = {{&count, 1}, {array_of_blocklengths, count}},
-                                        .addresses = array_of_displacements,
-                                        .address_count = count};
-    TRY(check_lengths(count, array_of_blocklengths, count));
-    return create_from(oldtype, arguments, newtype);
+                                        .is_large = is_large,
+                                        .integers = {ONE(count), {lengths, count}},
+                                        .addresses = {displacements, count}};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_create_indexed_block(int count, int blocklength, const int array_of_displacements[],
-                                  struct datatype *oldtype, struct datatype **newtype)
+int api_type_create_indexed_block(MPI_Count count, MPI_Count length, struct counts displacements,
+                                  struct datatype *oldtype, struct datatype **newtype,
+                                  bool is_large)
 {
     const struct arguments arguments = {
         .combiner = COMBINER_INDEXED_BLOCK,
-        .integers = {{&count, 1}, {&blocklength, 1}, {array_of_displacements, count}}};
-    TRY(check_lengths(count, &blocklength, 1));
-    return create_from(oldtype, arguments, newtype);
+        .is_large = is_large,
+        .integers = {ONE(count), ONE(length), {displacements, count}}};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_create_hindexed_block(int count, int blocklength,
-                                   const MPI_Aint array_of_displacements[],
-                                   struct datatype *oldtype, struct datatype **newtype)
+int api_type_create_hindexed_block(MPI_Count count, MPI_Count length, struct counts displacements,
+                                   struct datatype *oldtype, struct datatype **newtype,
+                                   bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_HINDEXED_BLOCK,
-                                        .integers = {{&count, 1}, {&blocklength, 1}},
-                                        .addresses = array_of_displacements,
-                                        .address_count = count};
-    TRY(check_lengths(count, &blocklength, 1));
-    return create_from(oldtype, arguments, newtype);
+                                        .is_large = is_large,
+                                        .integers = {ONE(count), ONE(length)},
+                                        .addresses = {displacements, count}};
+    return create_blocks(oldtype, &arguments, newtype);
 }
 
-int api_type_create_struct(int count, const int array_of_blocklengths[],
-                           const MPI_Aint array_of_displacements[],
-                           struct datatype **array_of_types, struct datatype **newtype)
+int api_type_create_struct(MPI_Count count, struct counts lengths, struct counts displacements,
+                           struct datatype **types, struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_STRUCT,
-                                        .integers = {{&count, 1}, {array_of_blocklengths, count}},
-                                        .addresses = array_of_displacements,
-                                        .address_count = count,
-                                        .types = array_of_types,
+                                        .is_large = is_large,
+                                        .integers = {ONE(count), {lengths, count}},
+                                        .addresses = {displacements, count},
+                                        .types = types,
                                         .type_count = count};
-    for (int i = 0; i < count; i++)
-        if (!array_of_types || !array_of_types[i])
-            return FAIL(MPI_ERR_TYPE, "the datatype of block %d is MPI_DATATYPE_NULL", i);
-    TRY(check_lengths(count, array_of_blocklengths, count));
+    for (MPI_Count i = 0; i < count; i++)
+        if (!types || !types[i])
+            return FAIL(MPI_ERR_TYPE, "the datatype of block %lld is MPI_DATATYPE_NULL", i);
+    TRY(check_lengths(&arguments));
     return create(&arguments, newtype);
 }
 
@@ -181,67 +198,64 @@ static int check_shape(int ndims, int order, bool has_arrays)
     return MPI_SUCCESS;
 }
 
-int api_type_create_subarray(int ndims, const int array_of_sizes[], const int array_of_subsizes[],
-                             const int array_of_starts[], int order, struct datatype *oldtype,
-                             struct datatype **newtype)
+int api_type_create_subarray(int ndims, struct counts sizes, struct counts lengths,
+                             struct counts starts, int order, struct datatype *oldtype,
+                             struct datatype **newtype, bool is_large)
 {
-    const struct arguments arguments = {.combiner = COMBINER_SUBARRAY,
-                                        .integers = {{&ndims, 1},
-                                                     {array_of_sizes, ndims},
-                                                     {array_of_subsizes, ndims},
-                                                     {array_of_starts, ndims},
-                                                     {&order, 1}}};
-    TRY(check_shape(ndims, order, array_of_sizes && array_of_subsizes && array_of_starts));
+    const struct arguments arguments = {
+        .combiner = COMBINER_SUBARRAY,
+        .is_large = is_large,
+        .integers = {ONE(ndims), {sizes, ndims}, {lengths, ndims}, {starts, ndims}, ONE(order)}};
+    TRY(check_shape(ndims, order, sizes.values && lengths.values && starts.values));
     for (int i = 0; i < ndims; i++) {
-        const int size = array_of_sizes[i], length = array_of_subsizes[i];
-        const int start = array_of_starts[i];
+        const ptrdiff_t size = counts_at(sizes, i), length = counts_at(lengths, i);
+        const ptrdiff_t start = counts_at(starts, i);
+        if (size > DIMENSION_MAX)
+            return derive_error(DERIVE_TOO_LARGE);
         if (length < 0 || length > size || start < 0 || start > size - length)
-            return FAIL(MPI_ERR_ARG,
-                        "dimension %d has %d elements, so it has no part of %d that starts at %d",
-                        i, size, length, start);
+            return FAIL(
+                MPI_ERR_ARG,
+                "dimension %d has %td elements, so it has no part of %td that starts at %td", i,
+                size, length, start);
     }
     return create_from(oldtype, arguments, newtype);
 }
 
-static int check_distribution(int dimension, int size, int way, int length, int processes)
+static int check_distribution(int dimension, ptrdiff_t size, int way, int length, int processes)
 {
-    if (size < 0 || processes < 1)
-        return FAIL(MPI_ERR_ARG, "dimension %d cannot have %d elements on %d processes", dimension,
+    if (size < 0 || size > DIMENSION_MAX || processes < 1)
+        return FAIL(MPI_ERR_ARG, "dimension %d cannot have %td elements on %d processes", dimension,
                     size, processes);
     if (way != MPI_DISTRIBUTE_BLOCK && way != MPI_DISTRIBUTE_CYCLIC && way != MPI_DISTRIBUTE_NONE)
         return FAIL(MPI_ERR_ARG, "dimension %d has the unknown distribution %d", dimension, way);
     if (way == MPI_DISTRIBUTE_NONE || length == MPI_DISTRIBUTE_DFLT_DARG)
         return MPI_SUCCESS;
     if (length < 1 || (way == MPI_DISTRIBUTE_BLOCK && (long long)length * processes < size))
-        return FAIL(MPI_ERR_ARG, "blocks of %d do not cover the %d elements of dimension %d",
+        return FAIL(MPI_ERR_ARG, "blocks of %d do not cover the %td elements of dimension %d",
                     length, size, dimension);
     return MPI_SUCCESS;
 }
 
-int api_type_create_darray(int size, int rank, int ndims, const int array_of_gsizes[],
-                           const int array_of_distribs[], const int array_of_dargs[],
-                           const int array_of_psizes[], int order, struct datatype *oldtype,
-                           struct datatype **newtype)
+int api_type_create_darray(int size, int rank, int ndims, struct counts sizes, const int ways[],
+                           const int lengths[], const int processes[], int order,
+                           struct datatype *oldtype, struct datatype **newtype, bool is_large)
 {
     const struct arguments arguments = {.combiner = COMBINER_DARRAY,
-                                        .integers = {{&size, 1},
-                                                     {&rank, 1},
-                                                     {&ndims, 1},
-                                                     {array_of_gsizes, ndims},
-                                                     {array_of_distribs, ndims},
-                                                     {array_of_dargs, ndims},
-                                                     {array_of_psizes, ndims},
-                                                     {&order, 1}}};
-    int error = check_shape(
-        ndims, order, array_of_gsizes && array_of_distribs && array_of_dargs && array_of_psizes);
+                                        .is_large = is_large,
+                                        .integers = {ONE(size),
+                                                     ONE(rank),
+                                                     ONE(ndims),
+                                                     {sizes, ndims},
+                                                     {counts_of_ints(ways), ndims},
+                                                     {counts_of_ints(lengths), ndims},
+                                                     {counts_of_ints(processes), ndims},
+                                                     ONE(order)}};
+    TRY(check_shape(ndims, order, sizes.values && ways && lengths && processes));
     long long grid = 1;
-    for (int i = 0; !error && i < ndims && grid <= size; i++) {
-        error = check_distribution(i, array_of_gsizes[i], array_of_distribs[i], array_of_dargs[i],
-                                   array_of_psizes[i]);
-        grid *= array_of_psizes[i];
+    for (int i = 0; i < ndims && grid <= size; i++) {
+        TRY(check_distribution(i, counts_at(sizes, i), ways[i], lengths[i], processes[i]));
+        grid *= processes[i];
     }
-    if (error)
-        return error;
     if (rank < 0 || rank >= size)
         return FAIL(MPI_ERR_ARG, "%d processes have no rank %d", size, rank);
     if (ndims > 0 && grid != size)
@@ -250,11 +264,12 @@ int api_type_create_darray(int size, int rank, int ndims, const int array_of_gsi
 }
 
 int api_type_create_resized(struct datatype *oldtype, MPI_Aint lb, MPI_Aint extent,
-                            struct datatype **newtype)
+                            struct datatype **newtype, bool is_large)
 {
     const MPI_Aint bounds[] = {lb, extent};
-    const struct arguments arguments = {
-        .combiner = COMBINER_RESIZED, .addresses = bounds, .address_count = 2};
+    const struct arguments arguments = {.combiner = COMBINER_RESIZED,
+                                        .is_large = is_large,
+                                        .addresses = {counts_of_wide(bounds), 2}};
     return create_from(oldtype, arguments, newtype);
 }
 

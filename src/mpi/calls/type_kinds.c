@@ -33,19 +33,23 @@ static struct kind {
     struct datatype *type;
 } *kinds;
 
-static int find_kind(enum combiner combiner, int arguments[], int count, enum datatype_index index,
-                     struct datatype **newtype)
+static int find_kind(enum combiner combiner, ptrdiff_t arguments[], int count,
+                     enum datatype_index index, struct datatype **newtype)
 {
     for (const struct kind *kind = kinds; kind; kind = kind->next) {
         const struct contents *known = kind->type->contents;
         if (known->combiner == combiner &&
-            memcmp(known->integers, arguments, (size_t)count * sizeof(int)) == 0) {
+            memcmp(known->integers, arguments, (size_t)count * sizeof(*arguments)) == 0) {
             *newtype = kind->type;
             return MPI_SUCCESS;
         }
     }
     struct datatype *equivalent = &datatype_predefined[index];
-    const struct contents contents = {combiner, count, 0, 1, arguments, NULL, &equivalent};
+    const struct contents contents = {.combiner = combiner,
+                                      .integer_count = count,
+                                      .type_count = 1,
+                                      .integers = arguments,
+                                      .types = &equivalent};
     struct kind *kind = mem_alloc(sizeof(*kind));
     if (!kind || construct(&contents, &kind->type) != DERIVE_DONE) {
         mem_free(kind);
@@ -61,7 +65,7 @@ int api_type_create_f90_integer(int r, struct datatype **newtype)
 {
     for (size_t i = 0; i < sizeof(integers) / sizeof(*integers); i++)
         if (r <= integers[i].range)
-            return find_kind(COMBINER_F90_INTEGER, &r, 1, integers[i].type, newtype);
+            return find_kind(COMBINER_F90_INTEGER, (ptrdiff_t[]){r}, 1, integers[i].type, newtype);
     return FAIL(MPI_ERR_ARG, "no kind of integer has %d digits", r);
 }
 
@@ -71,7 +75,7 @@ static int find_real(enum combiner combiner, int p, int r, struct datatype **new
         return FAIL(MPI_ERR_ARG, "both the precision and the range are MPI_UNDEFINED");
     for (size_t i = 0; i < sizeof(reals) / sizeof(*reals); i++)
         if (p <= reals[i].precision && r <= reals[i].range)
-            return find_kind(combiner, (int[]){p, r}, 2,
+            return find_kind(combiner, (ptrdiff_t[]){p, r}, 2,
                              combiner == COMBINER_F90_REAL ? reals[i].real : reals[i].complex,
                              newtype);
     return FAIL(MPI_ERR_ARG, "no kind of real has the precision %d and the range %d", p, r);

@@ -3,7 +3,6 @@
  * their addresses are plain integers. */
 #include "calls/api.h"
 
-#include "base/mem.h"
 #include "datatype/datatype.h"
 #include "runtime/error.h"
 
@@ -62,39 +61,17 @@ int api_fortran_address(const void *location, int *address)
 int api_fortran_type_hvector(int count, int blocklength, int stride, struct datatype *oldtype,
                              struct datatype **newtype)
 {
-    return api_type_create_hvector(count, blocklength, stride, oldtype, newtype);
+    return api_type_create_hvector(count, blocklength, stride, oldtype, newtype, false);
 }
 
-static MPI_Aint *widen(const int displacements[], int count)
+int api_fortran_type_hindexed(int count, struct counts lengths, struct counts displacements,
+                              struct datatype *oldtype, struct datatype **newtype)
 {
-    MPI_Aint *wide = mem_calloc(count > 0 ? (size_t)count : 1, sizeof(*wide));
-    for (int i = 0; wide && i < count; i++)
-        wide[i] = displacements[i];
-    return wide;
+    return api_type_create_hindexed(count, lengths, displacements, oldtype, newtype, false);
 }
 
-int api_fortran_type_hindexed(int count, const int array_of_blocklengths[],
-                              const int array_of_displacements[], struct datatype *oldtype,
-                              struct datatype **newtype)
+int api_fortran_type_struct(int count, struct counts lengths, struct counts displacements,
+                            struct datatype **types, struct datatype **newtype)
 {
-    MPI_Aint *wide = widen(array_of_displacements, count);
-    if (!wide)
-        return FAIL_NO_MEMORY();
-    const int error = api_type_create_hindexed(count, array_of_blocklengths, wide, oldtype,
-                                               newtype);
-    mem_free(wide);
-    return error;
-}
-
-int api_fortran_type_struct(int count, const int array_of_blocklengths[],
-                            const int array_of_displacements[], struct datatype **array_of_types,
-                            struct datatype **newtype)
-{
-    MPI_Aint *wide = widen(array_of_displacements, count);
-    if (!wide)
-        return FAIL_NO_MEMORY();
-    const int error = api_type_create_struct(count, array_of_blocklengths, wide, array_of_types,
-                                             newtype);
-    mem_free(wide);
-    return error;
+    return api_type_create_struct(count, lengths, displacements, types, newtype, false);
 }

@@ -262,12 +262,12 @@ int api_cancel(struct request **slot)
 
 int api_test_cancelled(const MPI_Status *status, int *flag)
 {
-    *flag = status->pvm_cancelled != 0;
+    *flag = status_is_cancelled(status) ? 1 : 0;
     return MPI_SUCCESS;
 }
 
 int api_status_set_cancelled(MPI_Status *status, int flag)
 {
-    status->pvm_cancelled = flag != 0;
+    status_set_outcome(status, status_bytes(status), flag != 0);
     return MPI_SUCCESS;
 }

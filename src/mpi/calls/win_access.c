@@ -15,11 +15,11 @@ enum { SWAPPED_BYTES_MAX = 16 };
 struct target {
     int rank;
     MPI_Aint displacement;
-    int count;
+    MPI_Count count;
     struct datatype *type;
 };
 
-static size_t bytes_of(int count, const struct datatype *type)
+static size_t bytes_of(MPI_Count count, const struct datatype *type)
 {
     return (size_t)count * type->size;
 }
@@ -105,9 +105,9 @@ static int carry_out(struct access *access, const struct target *target, struct 
 
 /* ---- puts and gets ---- */
 
-int api_rput(const void *items, int count, struct datatype *type, int rank, MPI_Aint displacement,
-             int target_count, struct datatype *target_type, struct win *win,
-             struct request **request)
+int api_rput(const void *items, MPI_Count count, struct datatype *type, int rank,
+             MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
+             struct win *win, struct request **request)
 {
     const struct target target = {rank, displacement, target_count, target_type};
     TRY(check_items(items, count, type));
@@ -124,15 +124,16 @@ int api_rput(const void *items, int count, struct datatype *type, int rank, MPI_
     return carry_out(&access, &target, win, request);
 }
 
-int api_put(const void *items, int count, struct datatype *type, int rank, MPI_Aint displacement,
-            int target_count, struct datatype *target_type, struct win *win)
+int api_put(const void *items, MPI_Count count, struct datatype *type, int rank,
+            MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
+            struct win *win)
 {
     return api_rput(items, count, type, rank, displacement, target_count, target_type, win,
                     nullptr);
 }
 
-int api_rget(void *items, int count, struct datatype *type, int rank, MPI_Aint displacement,
-             int target_count, struct datatype *target_type, struct win *win,
+int api_rget(void *items, MPI_Count count, struct datatype *type, int rank, MPI_Aint displacement,
+             MPI_Count target_count, struct datatype *target_type, struct win *win,
              struct request **request)
 {
     const struct target target = {rank, displacement, target_count, target_type};
@@ -149,8 +150,8 @@ int api_rget(void *items, int count, struct datatype *type, int rank, MPI_Aint d
     return carry_out(&access, &target, win, request);
 }
 
-int api_get(void *items, int count, struct datatype *type, int rank, MPI_Aint displacement,
-            int target_count, struct datatype *target_type, struct win *win)
+int api_get(void *items, MPI_Count count, struct datatype *type, int rank, MPI_Aint displacement,
+            MPI_Count target_count, struct datatype *target_type, struct win *win)
 {
     return api_rget(items, count, type, rank, displacement, target_count, target_type, win,
                     nullptr);
@@ -184,7 +185,7 @@ static int check_op(const struct op *op, const struct datatype *type,
 }
 
 /* Checks the arguments that all accumulating calls have, and describes them in |access|. */
-static int prepare(struct access *access, const void *items, int count, struct datatype *type,
+static int prepare(struct access *access, const void *items, MPI_Count count, struct datatype *type,
                    const struct target *target, struct op *op, const struct win *win)
 {
     TRY(check_target(target, win));
@@ -204,8 +205,8 @@ static int prepare(struct access *access, const void *items, int count, struct d
     return check_fits(access->bytes, "origin", bytes_of(target->count, target->type), "target");
 }
 
-int api_raccumulate(const void *items, int count, struct datatype *type, int rank,
-                    MPI_Aint displacement, int target_count, struct datatype *target_type,
+int api_raccumulate(const void *items, MPI_Count count, struct datatype *type, int rank,
+                    MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
                     struct op *op, struct win *win, struct request **request)
 {
     const struct target target = {rank, displacement, target_count, target_type};
@@ -214,17 +215,17 @@ int api_raccumulate(const void *items, int count, struct datatype *type, int ran
     return carry_out(&access, &target, win, request);
 }
 
-int api_accumulate(const void *items, int count, struct datatype *type, int rank,
-                   MPI_Aint displacement, int target_count, struct datatype *target_type,
+int api_accumulate(const void *items, MPI_Count count, struct datatype *type, int rank,
+                   MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
                    struct op *op, struct win *win)
 {
     return api_raccumulate(items, count, type, rank, displacement, target_count, target_type, op,
                            win, nullptr);
 }
 
-int api_rget_accumulate(const void *items, int count, struct datatype *type, void *results,
-                        int result_count, struct datatype *result_type, int rank,
-                        MPI_Aint displacement, int target_count, struct datatype *target_type,
+int api_rget_accumulate(const void *items, MPI_Count count, struct datatype *type, void *results,
+                        MPI_Count result_count, struct datatype *result_type, int rank,
+                        MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
                         struct op *op, struct win *win, struct request **request)
 {
     const struct target target = {rank, displacement, target_count, target_type};
@@ -239,9 +240,9 @@ int api_rget_accumulate(const void *items, int count, struct datatype *type, voi
     return carry_out(&access, &target, win, request);
 }
 
-int api_get_accumulate(const void *items, int count, struct datatype *type, void *results,
-                       int result_count, struct datatype *result_type, int rank,
-                       MPI_Aint displacement, int target_count, struct datatype *target_type,
+int api_get_accumulate(const void *items, MPI_Count count, struct datatype *type, void *results,
+                       MPI_Count result_count, struct datatype *result_type, int rank,
+                       MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
                        struct op *op, struct win *win)
 {
     return api_rget_accumulate(items, count, type, results, result_count, result_type, rank,

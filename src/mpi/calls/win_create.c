@@ -20,7 +20,7 @@ struct wish {
     int flavor;
     void *base; /* of the program's own memory */
     MPI_Aint bytes;
-    int unit;
+    MPI_Aint unit;
 };
 
 static bool is_allocated(int flavor)
@@ -42,8 +42,9 @@ static int check_wish(const struct wish *wish, const struct comm *comm)
 {
     if (wish->bytes < 0)
         return FAIL(MPI_ERR_SIZE, "the size %td is negative", wish->bytes);
-    if (wish->unit <= 0)
-        return FAIL(MPI_ERR_DISP, "the displacement unit %d is not positive", wish->unit);
+    if (wish->unit <= 0 || wish->unit > INT_MAX)
+        return FAIL(MPI_ERR_DISP, "the displacement unit %td is not between 1 and %d", wish->unit,
+                    INT_MAX);
     if (is_allocated(wish->flavor) && wish->bytes > ALLOCATED_BYTES_MAX)
         return FAIL(MPI_ERR_NO_MEM, "there is not enough memory for %td bytes", wish->bytes);
     if (wish->flavor == MPI_WIN_FLAVOR_CREATE && !wish->base && wish->bytes > 0)
@@ -206,7 +207,7 @@ static int allocate(const struct wish *wish, struct comm *comm, void *baseptr, s
     return MPI_SUCCESS;
 }
 
-int api_win_create(void *base, MPI_Aint size, int unit, struct info *info, struct comm *comm,
+int api_win_create(void *base, MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                    struct win **win)
 {
     return create(&(struct wish){MPI_WIN_FLAVOR_CREATE, base, size, unit}, comm, win);
@@ -217,14 +218,14 @@ int api_win_create_dynamic(struct info *info, struct comm *comm, struct win **wi
     return create(&(struct wish){MPI_WIN_FLAVOR_DYNAMIC, MPI_BOTTOM, 0, 1}, comm, win);
 }
 
-int api_win_allocate(MPI_Aint size, int unit, struct info *info, struct comm *comm, void *baseptr,
-                     struct win **win)
+int api_win_allocate(MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
+                     void *baseptr, struct win **win)
 {
     return allocate(&(struct wish){MPI_WIN_FLAVOR_ALLOCATE, nullptr, size, unit}, comm, baseptr,
                     win);
 }
 
-int api_win_allocate_shared(MPI_Aint size, int unit, struct info *info, struct comm *comm,
+int api_win_allocate_shared(MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                             void *baseptr, struct win **win)
 {
     return allocate(&(struct wish){MPI_WIN_FLAVOR_SHARED, nullptr, size, unit}, comm, baseptr, win);

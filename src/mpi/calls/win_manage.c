@@ -13,7 +13,7 @@ static int check_flavor(const struct win *win, int flavor, const char *creator)
     return MPI_SUCCESS;
 }
 
-int api_win_shared_query(struct win *win, int rank, MPI_Aint *size, int *unit, void *baseptr)
+int api_win_shared_query(struct win *win, int rank, MPI_Aint *size, MPI_Aint *unit, void *baseptr)
 {
     TRY(check_flavor(win, MPI_WIN_FLAVOR_SHARED, "MPI_Win_allocate_shared"));
     if (rank == MPI_PROC_NULL) { /* stands for the first part that is not empty */

@@ -38,8 +38,8 @@ static enum derive_result make_list(const struct contents *contents, struct data
     const size_t count = (size_t)contents->integers[0];
     const bool has_one_length = contents->combiner == COMBINER_INDEXED_BLOCK ||
                                 contents->combiner == COMBINER_HINDEXED_BLOCK;
-    const int *lengths = contents->integers + 1;
-    const int *indexes = lengths + (has_one_length ? 1 : count);
+    const ptrdiff_t *lengths = contents->integers + 1;
+    const ptrdiff_t *indexes = lengths + (has_one_length ? 1 : count);
     struct block *blocks = mem_calloc(count, sizeof(*blocks));
     if (!blocks)
         return DERIVE_NO_MEMORY;
@@ -92,23 +92,23 @@ static enum derive_result make_share(struct datatype *old, struct share share,
     return result;
 }
 
-static struct share subarray_share(const int *integers, size_t dimension)
+static struct share subarray_share(const ptrdiff_t *integers, size_t dimension)
 {
     const size_t count = (size_t)integers[0];
-    const int *sizes = integers + 1, *lengths = sizes + count, *starts = lengths + count;
+    const ptrdiff_t *sizes = integers + 1, *lengths = sizes + count, *starts = lengths + count;
     return (struct share){sizes[dimension], starts[dimension], lengths[dimension],
                           sizes[dimension]};
 }
 
-static struct share darray_share(const int *integers, size_t dimension)
+static struct share darray_share(const ptrdiff_t *integers, size_t dimension)
 {
     const size_t count = (size_t)integers[2];
-    const int *sizes = integers + 3, *ways = sizes + count, *lengths = ways + count;
-    const int *grid = lengths + count;
+    const ptrdiff_t *sizes = integers + 3, *ways = sizes + count, *lengths = ways + count;
+    const ptrdiff_t *grid = lengths + count;
     const long long size = sizes[dimension], processes = grid[dimension];
     if (ways[dimension] == DISTRIBUTE_NONE && processes == 1)
         return (struct share){size, 0, size, size};
-    int rank = integers[1]; /* The grid is in C's order, whatever the array's is. */
+    ptrdiff_t rank = integers[1]; /* The grid is in C's order, whatever the array's is. */
     for (size_t later = dimension + 1; later < count; later++)
         rank /= grid[later];
     long long length = lengths[dimension];
@@ -120,7 +120,7 @@ static struct share darray_share(const int *integers, size_t dimension)
 /* Nests the dimensions, beginning with the one whose elements are adjacent. */
 static enum derive_result make_array(const struct contents *contents, struct datatype **made)
 {
-    const int *integers = contents->integers;
+    const ptrdiff_t *integers = contents->integers;
     const bool is_subarray = contents->combiner == COMBINER_SUBARRAY;
     const size_t count = (size_t)integers[is_subarray ? 0 : 2];
     const bool is_fortran = integers[contents->integer_count - 1] == ORDER_FORTRAN;
@@ -144,7 +144,7 @@ static enum derive_result make_array(const struct contents *contents, struct dat
 
 static enum derive_result make(const struct contents *contents, struct datatype **made)
 {
-    const int *integers = contents->integers;
+    const ptrdiff_t *integers = contents->integers;
     struct datatype *const *types = contents->types;
     ptrdiff_t stride;
     switch (contents->combiner) {
@@ -177,14 +177,14 @@ static struct contents *copy_contents(const struct contents *contents)
 {
     const size_t type_bytes = (size_t)contents->type_count * sizeof(struct datatype *);
     const size_t address_bytes = (size_t)contents->address_count * sizeof(ptrdiff_t);
-    const size_t integer_bytes = (size_t)contents->integer_count * sizeof(int);
+    const size_t integer_bytes = (size_t)contents->integer_count * sizeof(ptrdiff_t);
     struct contents *copy = mem_alloc(sizeof(*copy) + type_bytes + address_bytes + integer_bytes);
     if (!copy)
         return NULL;
     *copy = *contents;
     copy->types = (struct datatype **)(copy + 1);
     copy->addresses = (ptrdiff_t *)(copy->types + copy->type_count);
-    copy->integers = (int *)(copy->addresses + copy->address_count);
+    copy->integers = copy->addresses + copy->address_count;
     if (type_bytes > 0)
         memcpy(copy->types, contents->types, type_bytes);
     if (address_bytes > 0)

@@ -25,7 +25,7 @@ enum combiner {
     COMBINER_RESIZED
 };
 
-/* These have the values of the constants in mpi.h. */
+/* These are in the order of the constants in mpi.h. */
 enum { ORDER_C, ORDER_FORTRAN };
 enum { DISTRIBUTE_BLOCK, DISTRIBUTE_CYCLIC, DISTRIBUTE_NONE, DISTRIBUTE_DEFAULT_LENGTH = -1 };
 
@@ -34,9 +34,10 @@ enum { DISTRIBUTE_BLOCK, DISTRIBUTE_CYCLIC, DISTRIBUTE_NONE, DISTRIBUTE_DEFAULT_
 struct contents {
     enum combiner combiner;
     int integer_count, address_count, type_count;
-    int *integers;
+    ptrdiff_t *integers;
     ptrdiff_t *addresses;
     struct datatype **types;
+    bool is_large; /* the constructor was that for large counts */
 };
 
 #endif

@@ -22,7 +22,7 @@ enum datatype_index {
     DATATYPES_PREDEFINED
 };
 
-enum { DATATYPE_NAME_BYTES = 64 };
+enum { DATATYPE_NAME_BYTES = 128 };
 
 /* How the numbers of a basic datatype are represented. */
 enum family {

@@ -27,6 +27,8 @@ class Entry:
         self.results: list[str] = []  # run only if the call was made
         self.cleanup: list[str] = []
         self.arguments = [] if call.missing else [self.translate(p) for p in call.parameters]
+        if "formed" in call.properties:
+            self.arguments.append(str(call.is_large).lower())
 
     def value(self, name: str) -> str:
         """The value of a parameter that is only an input."""
@@ -54,7 +56,22 @@ class Entry:
                        (p.type == "Status" and not p.is_input))
         if is_pointer and not may_be_null:
             self.require(f"!{p.name}", "ARG", p)
-        return p.name
+        return self.widen(p) if p.widened else p.name
+
+    def widen(self, p: Parameter) -> str:
+        if p.is_array:
+            return f"counts_of_{'ints' if p.type == 'int' else 'wide'}({p.name})"
+        inner = table.WIDENED_TYPES[p.widened][2]
+        if not p.is_output:
+            return self.value(p.name)
+        if p.type == inner:
+            return p.name
+        self.locals.append(f"MPI_{inner} {p.name}_ = 0;")
+        if p.is_input:
+            self.arrays.append(f"{p.name}_ = *{p.name};")
+        result = f"entry_narrow({p.name}_)" if p.type == "int" else p.name + "_"
+        self.results.append(f"if (!error) *{p.name} = {result};")
+        return f"&{p.name}_"
 
     def handle(self, p: Parameter) -> str:
         handle = f"*{p.name}" if p.is_output else self.value(p.name)
@@ -83,13 +100,13 @@ class Entry:
         length = LENGTHS.get(p.length) or self.value(p.length)
         name = p.name
         self.locals += [f"{element}{name}_few[ENTRY_FEW];", f"{element}*{name}_ = {name}_few;",
-                        f"int {name}_length = 0;"]
+                        f"MPI_Count {name}_length = 0;"]
         self.arrays += [
             f"{name}_length = {condition}{length.replace('SENDBUF', self.sendbuf)};",
             f'{name}_ = entry_array({name}_few, sizeof({name}_few[0]), {name}_length, {name}, '
             f'"{name}", &error);']
         self.cleanup.append(f"if ({name}_ != {name}_few) free({name}_);")
-        return f"for (int i = 0; i < {name}_length; i++)"
+        return f"for (MPI_Count i = 0; i < {name}_length; i++)"
 
     def handles(self, p: Parameter) -> str:
         loop = self.array(p, f"struct {p.type.lower()} *")
@@ -164,6 +181,8 @@ class FortranEntry(Entry):
     def translate(self, p: Parameter) -> str:
         if p.is_handle:
             return super().translate(p)
+        if p.widened:
+            return self.widen(p)
         if p.type == "string":
             return self.string(p)
         if p.type == "Status":

@@ -34,12 +34,18 @@ def mpi_h() -> str:
     return text
 
 
+def inner_parameters(call: table.Call) -> str:
+    form = ["bool"] if "formed" in call.properties else []
+    return ", ".join([*(p.inner_type() for p in call.parameters), *form]) or "void"
+
+
 def api_h() -> str:
-    functions = {call.function: ", ".join(p.inner_type() for p in call.parameters) or "void"
+    functions = {call.function: inner_parameters(call)
                  for call in table.calls() if not call.missing}
     return "\n".join([
         "/* The functions that implement the calls. Generated from interface/calls.txt. */",
-        "#ifndef CALLS_API_H", "#define CALLS_API_H", '#include "mpi.h"',
+        "#ifndef CALLS_API_H", "#define CALLS_API_H", '#include "datatype/counts.h"',
+        '#include "mpi.h"',
         *(f"struct {kind.lower()};" for kind in table.KINDS),
         *(f"int {name}({parameters});" for name, parameters in functions.items()),
         "#endif", ""])

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Reads calls.txt and constants.txt, which describe their own formats."""
 import dataclasses
+import functools
 import pathlib
 import re
 from collections.abc import Iterator
@@ -50,6 +51,9 @@ FIXED_TYPES = {
 # These are ints in C. In Fortran a bool is LOGICAL, an index counts from 1, and an array of weights
 # may be MPI_UNWEIGHTED or MPI_WEIGHTS_EMPTY.
 INT_TYPES = {"int", "bool", "index", "weight"}
+# What these types are in a call's plain form, in its large form, and in its api_ function.
+WIDENED_TYPES = {"count": ("int", "Count", "Count"), "disp": ("int", "Aint", "Aint"),
+                 "span": ("Aint", "Count", "Aint")}
 POINTED_TYPES = {"buffer": "void", "string": "char", "Status": "MPI_Status"}
 PARAMETER = re.compile(r"(?:(?P<type>\w+) |(?P<alone>[A-Z]\w*|buffer|ranges|string)$)?"
                        r"(?P<mode>[*&]?)(?P<name>\w*)(?:\[(?P<length>\w*)\])?(?P<optional>\??)")
@@ -63,6 +67,7 @@ class Parameter:
     is_output: bool
     length: str | None  # None unless it is an array, and "" if the length is not given
     is_optional: bool
+    widened: str  # its key in WIDENED_TYPES, or ""
 
     @property
     def is_handle(self) -> bool:
@@ -70,7 +75,7 @@ class Parameter:
 
     @property
     def is_function(self) -> bool:
-        return self.type == "procedure" or self.type.endswith("_function")
+        return self.type == "procedure" or "_function" in self.type
 
     @property
     def is_array(self) -> bool:
@@ -90,6 +95,10 @@ class Parameter:
 
     def inner_type(self) -> str:
         """As an api_ function has it."""
+        if self.widened and self.is_array:
+            return "struct counts"
+        if self.widened:
+            return f"MPI_{WIDENED_TYPES[self.widened][2]}{' *' if self.is_output else ''}"
         if not self.is_handle:
             return self.declaration("").strip()
         return f"struct {self.type.lower()} {'**' if self.is_output or self.is_array else '*'}"
@@ -104,16 +113,20 @@ class Call:
     function: str  # which implements it
 
     @property
+    def is_large(self) -> bool:
+        return self.name.endswith("_c")
+
+    @property
     def in_c(self) -> bool:
         return not self.properties & {"fortran", "f08"}
 
     @property
     def in_fortran(self) -> bool:
-        return not self.properties & {"c", "f08"}
+        return not self.properties & {"c", "f08"} and not self.is_large
 
     @property
     def in_f08(self) -> bool:
-        return not self.properties & {"c", "old"}
+        return not self.properties & {"c", "old"} and not self.is_large
 
 
 @dataclasses.dataclass(frozen=True)
@@ -141,10 +154,19 @@ def parse_parameter(text: str) -> Parameter:
     if not found:
         raise ValueError(f"calls.txt: cannot parse the parameter '{text}'")
     type_ = found["type"] or found["alone"] or "int"
-    return Parameter(type_, found["name"] or type_.lower(), found["mode"] != "*",
-                     found["mode"] != "", found["length"], found["optional"] != "")
+    widened = type_ if type_ in WIDENED_TYPES else ""
+    return Parameter(WIDENED_TYPES[type_][0] if widened else type_, found["name"] or type_.lower(),
+                     found["mode"] != "*", found["mode"] != "", found["length"],
+                     found["optional"] != "", widened)
 
 
+def large_form(call: Call) -> Call:
+    parameters = tuple(dataclasses.replace(p, type=WIDENED_TYPES[p.widened][1]) if p.widened else p
+                       for p in call.parameters)
+    return dataclasses.replace(call, name=call.name + "_c", parameters=parameters)
+
+
+@functools.cache
 def calls() -> list[Call]:
     found: list[Call] = []
     for heading, line in sections("calls.txt"):
@@ -155,11 +177,16 @@ def calls() -> list[Call]:
             continue
         if rest.startswith("= "):
             model = next(call for call in reversed(found) if call.name == rest[2:])
-            found.append(dataclasses.replace(model, name=name, properties=properties))
+            inherited = model.properties & {"formed"}
+            call = dataclasses.replace(model, name=name, properties=properties | inherited)
         else:
             prefix = "api_fortran_" if "fortran" in properties else "api_"
             parameters = tuple(parse_parameter(text) for text in rest.split(", ") if text)
-            found.append(Call(name, parameters, properties, missing, prefix + name.lower()))
+            call = Call(name, parameters, properties, missing, prefix + name.lower())
+        found.append(call)
+        is_plain = "old" in properties or rest.endswith("_c")
+        if any(p.widened for p in call.parameters) and not is_plain:
+            found.append(large_form(call))
     return found
 
 

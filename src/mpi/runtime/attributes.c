@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
-/* The lower numbers are those of the predefined attributes. */
-enum { FIRST_KEYVAL = MPI_WIN_MODEL + 1 };
+/* Open MPI's predefined keys are below this number, and MPICH's are far above it. */
+enum { FIRST_KEYVAL = 12 };
 
 /* The newest attribute is first. A callback may change the list, so none runs during a walk. */
 struct attributes {

@@ -45,10 +45,10 @@ int buffered_send(const struct transfer *send)
     return MPI_SUCCESS;
 }
 
-int buffered_attach(void *buffer, int size)
+int buffered_attach(void *buffer, MPI_Count size)
 {
     if (size < 0)
-        return FAIL(MPI_ERR_BUFFER, "the size %d is negative", size);
+        return FAIL(MPI_ERR_BUFFER, "the size %lld is negative", size);
     if (attached.is_present)
         return FAIL(MPI_ERR_BUFFER, "a buffer is attached already");
     attached.is_present = true;
@@ -57,12 +57,12 @@ int buffered_attach(void *buffer, int size)
     return MPI_SUCCESS;
 }
 
-int buffered_detach(void **buffer, int *size)
+int buffered_detach(void **buffer, MPI_Count *size)
 {
     while (attached.used > 0)
         progress_wait(NULL);
     *buffer = attached.buffer;
-    *size = (int)attached.size;
+    *size = (MPI_Count)attached.size;
     attached.is_present = false;
     attached.buffer = NULL;
     attached.size = 0;

@@ -5,12 +5,14 @@
 
 #include "runtime/message.h"
 
+#include "mpi.h"
+
 /* Sends a copy, and does not touch |send|. The copies are in the library's memory, and the
  * program's buffer only limits their size. Returns MPI_SUCCESS or an error class, as the next two
  * do. */
 int buffered_send(const struct transfer *send);
-int buffered_attach(void *buffer, int size);
+int buffered_attach(void *buffer, MPI_Count size);
 /* Waits until those copies have been sent. */
-int buffered_detach(void **buffer, int *size);
+int buffered_detach(void **buffer, MPI_Count *size);
 
 #endif

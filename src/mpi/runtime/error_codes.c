@@ -2,6 +2,7 @@
 /* The texts of the predefined error classes, and the codes that the program adds. */
 #include "runtime/error_codes.h"
 
+#include "base/check.h"
 #include "base/str.h"
 #include "runtime/error.h"
 
@@ -12,8 +13,11 @@
 
 enum { FIRST_ADDED = MPI_ERR_LASTCODE + 1 };
 
-#define CLASS(name, text) [name] = #name ": " text
-static const char *const class_texts[MPI_ERR_LASTCODE + 1] = {
+#define CLASS(name, text) {name, #name ": " text}
+static const struct {
+    int class;
+    const char *text;
+} classes[] = {
     CLASS(MPI_SUCCESS, "no error"),
     CLASS(MPI_ERR_BUFFER, "invalid buffer"),
     CLASS(MPI_ERR_COUNT, "invalid count"),
@@ -100,8 +104,11 @@ int error_code_class(int code)
 
 const char *error_code_text(int code)
 {
+    for (size_t i = 0; i < ARRAY_LEN(classes); i++)
+        if (classes[i].class == code)
+            return classes[i].text;
     if (code >= 0 && code <= MPI_ERR_LASTCODE)
-        return class_texts[code] ? class_texts[code] : "an error of a feature that PVM lacks";
+        return "an error of a feature that PVM lacks";
     const struct added_code *entry = find_added(code);
     return entry ? entry->text : NULL;
 }

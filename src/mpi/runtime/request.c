@@ -105,7 +105,7 @@ int posting_outcome(const struct posting *posting, const struct transfer *transf
     if (posting->kind != REQUEST_RECEIVE || transfer->is_cancelled) {
         status_set(status, MPI_ANY_SOURCE, MPI_ANY_TAG, 0);
         if (status != MPI_STATUS_IGNORE)
-            status->pvm_cancelled = transfer->is_cancelled;
+            status_set_outcome(status, 0, transfer->is_cancelled);
         return MPI_SUCCESS;
     }
     const int source = posting->rank == MPI_ANY_SOURCE

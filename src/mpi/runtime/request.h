@@ -32,7 +32,7 @@ struct request_hooks {
 struct posting {
     enum request_kind kind;
     const void *items;
-    int count;
+    MPI_Count count;
     struct datatype *type;
     int rank, tag;
     struct comm *comm;

@@ -12,14 +12,12 @@ enum { BUNDLED_BYTES_MAX = 256, BUNDLED_RANKS_MIN = 4 };
 struct region blocks_at(const struct blocks *blocks, int index)
 {
     struct datatype *type = blocks->types ? blocks->types[index] : blocks->type;
-    const int count = blocks->counts ? blocks->counts[index] : blocks->count;
+    const ptrdiff_t count = blocks->counts.values ? counts_at(blocks->counts, index)
+                                                  : blocks->count;
     if (count == 0)
         return region_of_bytes(blocks->items, 0);
-    ptrdiff_t offset = (ptrdiff_t)index * count;
-    if (blocks->long_offsets)
-        offset = blocks->long_offsets[index];
-    else if (blocks->offsets)
-        offset = blocks->offsets[index];
+    const ptrdiff_t offset = blocks->offsets.values ? counts_at(blocks->offsets, index)
+                                                    : index * count;
     const ptrdiff_t unit = blocks->types ? 1 : type->extent;
     return (struct region){blocks->items + offset * unit, (size_t)count, type};
 }
@@ -292,7 +290,7 @@ static struct region whole_of(const struct schedule *schedule, const struct bloc
 void schedule_allgather(struct schedule *schedule, struct region own, const struct blocks *to)
 {
     const struct region block = blocks_at(to, schedule->rank);
-    if (to->counts) {
+    if (to->counts.values) {
         allgather_uneven(schedule, own, to);
         return;
     }
@@ -322,7 +320,7 @@ static void alltoall_bundled(struct schedule *schedule, const struct blocks *fro
 
 static bool is_bundled(const struct schedule *schedule, const struct blocks *to)
 {
-    if (schedule->remote_size || to->counts ||
+    if (schedule->remote_size || to->counts.values ||
         (schedule->line->sites == 1 && schedule->size <= PLAN_FEW_MEMBERS))
         return false;
     const size_t bytes = region_bytes(blocks_at(to, 0));

@@ -6,19 +6,19 @@
 #ifndef SCHEDULE_MOVEMENT_H
 #define SCHEDULE_MOVEMENT_H
 
+#include "datatype/counts.h"
 #include "schedule/schedule.h"
 
 /* A buffer with a block for each rank of the other side, or for each neighbour. */
 struct blocks {
     char *items;
-    int count; /* of each block, unless there are |counts| */
-    const int *counts;
+    ptrdiff_t count; /* of each block, unless there are |counts| */
+    struct counts counts;
     struct datatype *type; /* likewise */
     struct datatype *const *types;
     bool is_uneven; /* it needs |counts| and offsets */
-    /* Without these the blocks follow each other. With |types| both are in bytes. */
-    const int *offsets;
-    const ptrdiff_t *long_offsets;
+    /* Without these the blocks follow each other. With |types| they are in bytes. */
+    struct counts offsets;
 };
 
 /* A rank's part in a gather or a scatter. */

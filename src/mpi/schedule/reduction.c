@@ -219,7 +219,7 @@ static void scatter_sums(const struct scattering *call, struct region to)
 }
 
 void schedule_reduce_scatter(struct schedule *schedule, struct region from, struct region to,
-                             const int *counts)
+                             struct counts counts)
 {
     const size_t size = (size_t)schedule->size;
     size_t *starts = schedule_array(schedule, size + 1, sizeof(*starts)), longest = 0;
@@ -227,7 +227,7 @@ void schedule_reduce_scatter(struct schedule *schedule, struct region from, stru
         return;
     starts[0] = 0;
     for (size_t rank = 0; rank < size; rank++) {
-        const size_t count = counts ? (size_t)counts[rank] : to.count;
+        const size_t count = counts.values ? (size_t)counts_at(counts, (ptrdiff_t)rank) : to.count;
         starts[rank + 1] = starts[rank] + count;
         longest = MAX_OF(longest, count);
     }

@@ -4,6 +4,7 @@
 #ifndef SCHEDULE_REDUCTION_H
 #define SCHEDULE_REDUCTION_H
 
+#include "datatype/counts.h"
 #include "schedule/schedule.h"
 
 /* Within the local group. Only the root uses |to|. */
@@ -11,10 +12,10 @@ void schedule_reduce(struct schedule *schedule, struct region from, struct regio
 /* Reduces the local group's items, and sends the result to |peer| of the remote group. */
 void schedule_reduce_across(struct schedule *schedule, struct region from, int peer);
 void schedule_allreduce(struct schedule *schedule, struct region from, struct region to);
-/* Rank i gets |counts|[i] items of the result, or as many as this rank if |counts| is NULL. |to|
+/* Rank i gets |counts|[i] items of the result, or as many as this rank without |counts|. |to|
  * may be the beginning of |from|. */
 void schedule_reduce_scatter(struct schedule *schedule, struct region from, struct region to,
-                             const int *counts);
+                             struct counts counts);
 void schedule_scan(struct schedule *schedule, struct region from, struct region to,
                    bool is_exclusive);
 

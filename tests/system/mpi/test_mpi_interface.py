@@ -12,6 +12,7 @@ pytestmark = pytest.mark.newer
 REMOVED = r"MPI_(LB|UB|COMBINER_\w+_INTEGER|Address|Errhandler_(create|get|set)|" \
           r"Type_(extent|hindexed|hvector|lb|struct|ub))"
 NOT_IN_C = r"MPI_(INTEGER16|REAL2)"  # optional datatypes, which only Open MPI's mpif.h has
+MPI_4 = r"MPI_(\w+_[cC]|F08_status)\b"  # which Open MPI 4 lacks
 # Open MPI's internals, and the Fortran bindings of its extensions.
 PRIVATE = r"(?i)p?(mpix_.*(_|_f|_f08)|mpi[rou]\w*|mpiext\w*|mpi_conversion_fn_null_f)"
 
@@ -72,7 +73,7 @@ def test_each_library_that_a_program_may_need_leads_to_libmpi(vm, ours):
 def test_the_constants_of_c_are_equal(vm, ours, theirs):
     names = [name for name in re.findall(r"(?m)^#define (MPI_[A-Z0-9_]+) ",
                                          (ours / "include/mpi.h").read_text())
-             if not re.fullmatch(f"{REMOVED}|{NOT_IN_C}", name)]
+             if not re.fullmatch(f"{REMOVED}|{NOT_IN_C}|{MPI_4}", name)]
     numbers = [*names, *(f"sizeof(MPI_{name})" for name in ("Status", "Aint", "Offset", "Count")),
                *(f"offsetof(MPI_Status, MPI_{name})" for name in ("SOURCE", "TAG", "ERROR"))]
     vm.write("constants.c", """
@@ -108,7 +109,7 @@ def test_the_prototypes_agree(vm, ours, theirs):
     """The compiler refuses a second declaration of another type."""
     prototypes = [line for line in re.findall(r"(?m)^\w+ MPI_\w+\(.*;$",
                                               (ours / "include/mpi.h").read_text())
-                  if not re.search(rf" {REMOVED}\(|MPI_F08_status", line)]  # Open MPI 4 lacks both
+                  if not re.search(rf" {REMOVED}\(|{MPI_4}", line)]
     vm.write("again.c", "\n".join(["#include <mpi.h>", *prototypes]))
     assert len(prototypes) > 400
     vm.sh("mpicc.openmpi -w -fsyntax-only again.c")

@@ -20,15 +20,15 @@ static struct datatype *make(struct contents contents)
 
 static struct datatype *vector(int count, int length, int stride, struct datatype *old)
 {
-    return make(
-        (struct contents){COMBINER_VECTOR, 3, 0, 1, (int[]){count, length, stride}, NULL, &old});
+    return make((struct contents){COMBINER_VECTOR, 3, 0, 1, (ptrdiff_t[]){count, length, stride},
+                                  NULL, &old, false});
 }
 
 static struct datatype *two(struct datatype *first, struct datatype *second, ptrdiff_t second_at)
 {
-    return make((struct contents){COMBINER_STRUCT, 3, 2, 2, (int[]){2, 1, 1},
-                                  (ptrdiff_t[]){0, second_at},
-                                  (struct datatype *[]){first, second}});
+    return make((struct contents){COMBINER_STRUCT, 3, 2, 2, (ptrdiff_t[]){2, 1, 1},
+                                  (ptrdiff_t[]){0, second_at}, (struct datatype *[]){first, second},
+                                  false});
 }
 
 static void bounds(void)

@@ -173,7 +173,7 @@ static struct sample draw(int depth)
 {
     if (depth == 0)
         return basic_sample();
-    int integers[32];
+    ptrdiff_t integers[32];
     ptrdiff_t addresses[LIST_MAX];
     struct datatype *types[LIST_MAX];
     struct sample olds[LIST_MAX], sample = empty_sample();
@@ -188,7 +188,7 @@ static struct sample draw(int depth)
     }
     if (choice == COMBINER_CONTIGUOUS) {
         add_integers(&contents, (int[]){between(0, 5)}, 1);
-        add_items(&sample, olds, 0, integers[0]);
+        add_items(&sample, olds, 0, (int)integers[0]);
     } else if (choice == COMBINER_VECTOR || choice == COMBINER_HVECTOR) {
         draw_vector(&contents, olds, &sample);
     } else if (choice >= COMBINER_INDEXED && choice <= COMBINER_STRUCT) {

@@ -110,8 +110,10 @@ static void plan_call(struct rank *rank, int own)
     const struct region in = items(from, job.count), out = items(rank->result, job.count);
     const struct blocks even = {.items = out.items, .count = job.count, .type = out.type};
     const struct blocks given = {.items = in.items, .count = job.count, .type = in.type};
-    const struct blocks uneven = {
-        .items = out.items, .counts = job.counts, .offsets = job.offsets, .type = out.type};
+    const struct blocks uneven = {.items = out.items,
+                                  .counts = counts_of_ints(job.counts),
+                                  .offsets = counts_of_ints(job.offsets),
+                                  .type = out.type};
     const struct rooted part = {job.root, own == job.root, true,
                                 items(job.call == GATHER ? rank->own : rank->result, job.count)};
     if (job.call == BARRIER)
@@ -137,7 +139,7 @@ static void plan_call(struct rank *rank, int own)
         schedule_allreduce(schedule, in, out);
     else if (job.call == REDUCE_SCATTER)
         schedule_reduce_scatter(schedule, items(from, job.total),
-                                items(rank->result, job.counts[own]), job.counts);
+                                items(rank->result, job.counts[own]), counts_of_ints(job.counts));
     else
         schedule_scan(schedule, in, out, job.call == EXSCAN);
 }
