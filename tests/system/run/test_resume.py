@@ -76,7 +76,7 @@ OWN = [
     ("+ appends, and - prints", "for i in 1 2; do pvm run --log +l true ::: a; done; wc -l <l;"
      "pvm run --log - true ::: a | cut -f1,9", "3\nSeq\tCommand\n1\ttrue a\n", ""),
     ("a folder remembers failures", "f() { pvm run --results r --resume test 1 = ::: 1 2; };"
-     "f 2>&-; f; echo $?", "0\n", "1 of the skipped jobs had failed"),
+     "f 2>&-; f; echo $?", "1\n", "1 of the skipped jobs had failed"),
     ("until they are mended", "f() { pvm run --results r/{} $1 ls ::: a; }; f 2>&-; >a; f;"
      "f --resume 2>&1 | grep failed; ls -A r", "a\na.err\na.seq\n", ""),
     ("long values that begin alike keep apart", "v=$(printf %0300d 0);"

@@ -315,6 +315,16 @@ static void print_summary(const struct attached *run)
     strbuf_fini(&failed);
 }
 
+/* GNU parallel counts only the failures of this run. */
+static int with_skipped_failures(const struct output *output, int status)
+{
+    const struct options *options = output->options;
+    if (status < 0 || status == EXIT_TROUBLE || options->is_gnu || options->halt.counts_successes ||
+        (status > 0 && options->halt.count == 1))
+        return status;
+    return controller_exit_status((uint64_t)status + output->resume.failed_count, NULL, 0);
+}
+
 int attached_run(const struct plan *plan, struct feed *feed, struct output *output)
 {
     struct attached run = {.feed = feed, .output = output, .input_state = INPUT_JOB};
@@ -342,5 +352,7 @@ int attached_run(const struct plan *plan, struct feed *feed, struct output *outp
     display_flush(output->display);
     if (output->display->last_line.length > 0)
         display_say(output->display, "%s", output->display->last_line.text);
-    return output->printer.is_pipe_closed ? -SIGPIPE : status;
+    if (output->printer.is_pipe_closed)
+        return -SIGPIPE;
+    return with_skipped_failures(output, status);
 }

@@ -123,10 +123,7 @@ static bool is_skipped(struct source *source, const char *line)
     if (source->lines.delimiter || options->is_gnu)
         return false;
     if (source->is_linked || source->is_paired)
-        warn_once(source, &source->has_told_shift,
-                  "blank lines are skipped, so later lines are paired with other inputs; "
-                  "--keep-empty keeps the pairs as GNU parallel does, and -r confirms that you "
-                  "mean this");
+        source->has_gap = true;
     else if (options->template.words.length > 0)
         warn_once(source, &reader->has_told_blank,
                   "blank lines are skipped; -r confirms that you mean this, and --keep-empty runs "
@@ -193,7 +190,12 @@ const char *source_row(struct source *source, bool may_block)
         if (problem) {
             source_fail(source, problem);
         } else if (line) {
-            if (!is_skipped(source, line) && (line = join(source, line)))
+            if (is_skipped(source, line))
+                continue;
+            if (source->has_gap)
+                source_fail(source, "a blank line before it would shift the pairs of inputs; -r "
+                                    "skips such lines, and --keep-empty pairs them too");
+            else if ((line = join(source, line)))
                 return line;
         } else if (source->lines.has_ended && source->is_row_open) {
             source->is_row_open = false;
