@@ -31,6 +31,17 @@ static const char *const *const of_locale = NAMES("LANG", "LANGUAGE", "LC_*");
 static const char *const *const of_search = NAMES("LD_LIBRARY_PATH", "PYTHONPATH", "MODULEPATH",
                                                   "LOCPATH");
 
+/* Narrow on purpose: PAD_TOKEN and SORT_KEY are settings. An ending also matches a whole name. */
+static const char *const *const secret_endings = NAMES(
+    "_SECRET", "_SECRET_KEY", "_SECRET_ACCESS_KEY", "_PRIVATE_KEY", "_API_KEY", "_APIKEY",
+    "_API_TOKEN", "_ACCESS_TOKEN", "_AUTH_TOKEN", "_SESSION_TOKEN", "_REFRESH_TOKEN", "_BOT_TOKEN",
+    "_PASSWORD", "_PASSWD", "_PASSPHRASE");
+static const char *const *const secret_names = NAMES(
+    "GITHUB_TOKEN", "GH_TOKEN", "GITLAB_TOKEN", "CI_JOB_TOKEN", "NPM_TOKEN", "HF_TOKEN",
+    "HUGGING_FACE_HUB_TOKEN", "VAULT_TOKEN", "AZURE_STORAGE_KEY", "PGPASSWORD", "MYSQL_PWD",
+    "SSHPASS");
+#define WITHHELD "PVM has not sent this secret; it needs "
+
 /* |name| has |size| bytes. */
 static bool has_name(const char *variable, const char *name, size_t size)
 {
@@ -92,6 +103,51 @@ bool environment_is_of_host(const char *variable)
 {
     return environment_is_of_node(variable) ||
            (is_among(of_host, variable) && !is_among(of_program, variable));
+}
+
+/* ---- secrets ---- */
+
+static bool has_secret_ending(const char *variable, size_t length)
+{
+    for (const char *const *next = secret_endings; *next; next++) {
+        const char *ending = length + 1 == strlen(*next) ? *next + 1 : *next;
+        const size_t size = strlen(ending);
+        if (size <= length && strncmp(variable + length - size, ending, size) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* USE_PASSWORD=no is a switch. */
+bool environment_is_secret(const char *variable)
+{
+    const size_t length = strcspn(variable, "=");
+    if (is_one_of(variable + length, NAMES("=", "=0", "=1", "=no", "=yes", "=off", "=on", "=false",
+                                           "=true", "=False", "=True", "=FALSE", "=TRUE")))
+        return false;
+    return is_among(secret_names, variable) || has_secret_ending(variable, length);
+}
+
+bool environment_is_named_in(const char *variable, const char *text)
+{
+    static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
+    for (size_t size; *(text += strcspn(text, letters)); text += size) {
+        size = strspn(text, letters);
+        if (has_name(variable, text, size))
+            return true;
+    }
+    return false;
+}
+
+void environment_add_withheld(struct strbuf *list, const char *variable, const char *option)
+{
+    const int length = (int)strcspn(variable, "=");
+    strbuf_addf(list, "%.*s=" WITHHELD "%s%.*s%c", length, variable, option, length, variable, 0);
+}
+
+bool environment_is_withheld(const char *variable)
+{
+    return str_has_prefix(variable + strcspn(variable, "="), "=" WITHHELD);
 }
 
 /* ---- lists of folders ---- */
@@ -226,11 +282,13 @@ void environment_merge(struct strbuf *merged, const char *const *brought, const 
     const bool sets_level = needs_level(is_here ? brought : own);
     const char *const *made = sets_level ? NAMES("PATH", "SHLVL") : NAMES("PATH");
     for (const char *const *next = brought; *next; next++)
-        if (!is_among(made, *next) && !is_kept(*next, flags) && !is_in_profile(profile, *next))
+        if (!is_among(made, *next) && !is_kept(*next, flags) && !is_in_profile(profile, *next) &&
+            !(environment_is_withheld(*next) && value_in(own, *next)))
             add_variable(merged, *next, is_here ? NULL : own);
     for (const char *const *next = own; *next; next++) {
-        const bool fills_gap = !is_here && !value_in(brought, *next) &&
-                               !(is_whole && environment_is_of_locale(*next));
+        const char *given = value_in(brought, *next);
+        const bool fills_gap = given ? str_has_prefix(given, WITHHELD)
+                                     : !is_here && !(is_whole && environment_is_of_locale(*next));
         if (!is_among(made, *next) &&
             (is_kept(*next, flags) || is_in_profile(profile, *next) || fills_gap))
             add_variable(merged, *next, is_in_profile(joined, *next) ? brought : NULL);

@@ -13,6 +13,8 @@
  *     that is the part which the profile has put in front.
  *   - In the search paths of libraries, Python and modules, the loser's folders follow. But
  *     ~/.pvmprofile replaces the client's.
+ *   - A secret stays on the client's computer, unless the user names it. Elsewhere the variable has
+ *     the worker's own value, or else a text that tells how to send it.
  *   - Below ssh SHLVL is at least 1, so that `bash -c` does not read ~/.bashrc.
  *
  * A variable is a string NAME=value, and a list of them ends with NULL. pvmd(8) has the names.
@@ -42,7 +44,15 @@ bool environment_is_of_task(const char *variable);
 /* Those that a scheduler sets for each compute node, and those of a task. */
 bool environment_is_of_node(const char *variable);
 /* True for all these too. A client need not send these to another computer. */
-bool environment_is_of_host(const char *variable);
+bool environment_is_of_host(const char *variable);/* True for a key, token or password such as AWS_SECRET_ACCESS_KEY. Also accepts a bare name. */
+bool environment_is_secret(const char *variable);
+/* True if the name of |variable| is a word of |text|, as in "curl -u $API_KEY". */
+bool environment_is_named_in(const char *variable, const char *text);
+/* Appends the stand-in for the secret |variable|, with its NUL. The user sends the real one by
+ * |option| and its name, as in "--env NAME". */
+void environment_add_withheld(struct strbuf *list, const char *variable, const char *option);
+bool environment_is_withheld(const char *variable);
+
 /* The length of the folders that |path| has before the first of the system's. */
 size_t environment_front_length(const char *path);
 /* Appends the variables of the work to |merged|, each with its NUL. */

@@ -2,6 +2,8 @@
 /* Matches a pattern part by part: fnmatch(3) compares the parts between the slashes. */
 #include "os/ignore.h"
 
+#include "base/names.h"
+#include "base/program.h"
 #include "system/file.h"
 
 #include <errno.h>
@@ -11,7 +13,7 @@
 
 #define BLANKS " \t\r\n"
 
-enum { PATH_BYTES = 4096, FILE_BYTES_MAX = 1 << 20 };
+enum { PATH_BYTES = 4096, FILE_BYTES_MAX = 1 << 20, KEY_BYTES_MAX = 32 * 1024 };
 
 /* A link that dangles is no missing file. A directory that cannot be searched has nothing to
  * send. */
@@ -135,22 +137,75 @@ bool ignore_waives_version_control(const struct strbuf *patterns, const char *na
     return false;
 }
 
-/* The last pattern that matches decides. A pattern such as !* is not meant for .git. */
+static bool has_name_of_key(const char *last_name)
+{
+    const char *extension = strrchr(last_name, '.');
+    return extension ? is_one_of(extension, NAMES(".pem", ".key", ".ppk", ".p8"))
+                     : str_has_prefix(last_name, "id_");
+}
+
+/* ssh accepts only a key that others cannot read. */
+static bool is_private_key(const char *path, const char *last_name)
+{
+    struct stat status;
+    struct strbuf text = {0};
+    const bool is_named = has_name_of_key(last_name);
+    if ((!is_named && strchr(last_name, '.')) || stat(path, &status) < 0 ||
+        !S_ISREG(status.st_mode) || status.st_size > KEY_BYTES_MAX ||
+        (!is_named && status.st_mode & (S_IRWXG | S_IRWXO | S_IXUSR)))
+        return false;
+    file_read(path, KEY_BYTES_MAX, &text);
+    const char *begin = strbuf_text(&text);
+    const bool is_key = str_has_prefix(begin, "PuTTY-User-Key-File-") ||
+                        ((is_named || str_has_prefix(begin, "-----BEGIN ")) &&
+                         strstr(begin, " PRIVATE KEY-----"));
+    strbuf_fini(&text);
+    return is_key;
+}
+
+bool ignore_is_secret(const char *path, bool is_folder)
+{
+    const char *last_name = program_last_name(path);
+    if (is_folder)
+        return is_one_of(last_name, NAMES(".ssh", ".aws"));
+    if (str_has_prefix(last_name, ".env."))
+        return !is_one_of(strrchr(last_name, '.'), NAMES(".example", ".sample", ".template"));
+    return is_one_of(last_name, NAMES(".env", ".netrc")) || is_private_key(path, last_name);
+}
+
+static enum ignore_reason built_in_reason(const char *path, const char *last_name, bool is_folder)
+{
+    if (ignore_is_version_control(last_name))
+        return IGNORE_AS_VERSION_CONTROL;
+    if (is_one_of(last_name, NAMES(IGNORE_PYTHON_CACHE, IGNORE_REPLACED)) ||
+        str_has_prefix(last_name, ".pvm-run."))
+        return IGNORE_AS_CACHE;
+    if (is_folder && ignore_is_environment(path))
+        return IGNORE_AS_ENVIRONMENT;
+    return ignore_is_secret(path, is_folder) ? IGNORE_AS_SECRET : IGNORE_NOT;
+}
+
+/* The last pattern that matches decides. A pattern such as !* is not meant for .git, and * does not
+ * undo !.git. */
+enum ignore_reason ignore_reason(const struct strbuf *patterns, const char *path, const char *name,
+                                 bool is_folder)
+{
+    const char *last_name = program_last_name(path);
+    const enum ignore_reason built_in = built_in_reason(path, last_name, is_folder);
+    enum ignore_reason reason = built_in;
+    for (size_t at = 0; at < patterns->length; at += strlen(patterns->text + at) + 1) {
+        const char *line = patterns->text + at;
+        const bool brings_back = *line == '!';
+        if (built_in && !strstr(line, last_name) && (brings_back || !reason))
+            continue;
+        if (matches_line(brings_back ? line + 1 : line, name, last_name, is_folder))
+            reason = brings_back ? IGNORE_NOT : IGNORE_BY_PATTERN;
+    }
+    return reason;
+}
+
 bool ignore_matches(const struct strbuf *patterns, const char *path, const char *name,
                     bool is_folder)
 {
-    const char *last_name = strrchr(path, '/') + 1;
-    const bool is_built_in = ignore_is_version_control(last_name) ||
-                             str_equal(last_name, IGNORE_PYTHON_CACHE) ||
-                             str_equal(last_name, IGNORE_REPLACED) ||
-                             str_has_prefix(last_name, ".pvm-run.") ||
-                             (is_folder && ignore_is_environment(path));
-    bool is_out = is_built_in;
-    for (size_t at = 0; at < patterns->length; at += strlen(patterns->text + at) + 1) {
-        const char *line = patterns->text + at;
-        if ((!is_built_in || strstr(line, last_name)) &&
-            matches_line(*line == '!' ? line + 1 : line, name, last_name, is_folder))
-            is_out = *line != '!';
-    }
-    return is_out;
+    return ignore_reason(patterns, path, name, is_folder) != IGNORE_NOT;
 }

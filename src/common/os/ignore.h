@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The entries of a folder that its copy leaves out: version control, virtual environments, Python's
- * caches, PVM's own files, and what .pvmignore lists.
+ * caches, PVM's own files, secrets, and what .pvmignore lists.
  *
  * The patterns are those of gitignore(5). Beyond Git, a pattern may begin with blanks or with "./".
  * A pattern with "!" brings back one of the other kinds only if it spells out that name.
@@ -20,12 +20,27 @@
 /* Precedes the result of ignore_read(). Journals have it, so it never changes. */
 #define IGNORE_UNREADABLE ".pvmignore cannot be read: "
 
+enum ignore_reason {
+    IGNORE_NOT,
+    IGNORE_BY_PATTERN, /* the user has said that no program needs it */
+    IGNORE_AS_CACHE,   /* of Python or of PVM */
+    IGNORE_AS_VERSION_CONTROL,
+    IGNORE_AS_ENVIRONMENT,
+    IGNORE_AS_SECRET
+};
+
 /* Appends the patterns for |folder| to |patterns|, each with its NUL. Returns NULL, or why they
  * cannot be read. They may list secrets, so nothing may be sent then. */
 const char *ignore_read(struct strbuf *patterns, const char *folder);
 /* |name| is the end of |path| below the folder, as in "a/b". Folders above it are not looked at. */
 bool ignore_matches(const struct strbuf *patterns, const char *path, const char *name,
                     bool is_folder);
+/* The same, with the reason. */
+enum ignore_reason ignore_reason(const struct strbuf *patterns, const char *path, const char *name,
+                                 bool is_folder);
+/* True for .env, .netrc, .ssh, .aws and private keys. It reads only a file that has the name or the
+ * permissions of a key. */
+bool ignore_is_secret(const char *path, bool is_folder);
 /* True if the folder |path| is a venv or a conda environment. */
 bool ignore_is_environment(const char *path);
 /* True for .git and its like. */

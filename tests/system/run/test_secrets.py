@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""No command sends these to a host (pvm-files(7)): the keys of ssh, the entries of a .pvmignore
-that cannot be read, and the home behind a link. The real ssh reports its settings here, and the
-stand-in logs in."""
+"""No command sends these to a host unasked (pvm-files(7)): secret files and variables, the keys of
+ssh, the entries of a .pvmignore that cannot be read, and the home behind a link. The real ssh
+reports its settings here, and the stand-in logs in."""
 import shlex
 import shutil
 import sys
@@ -62,6 +62,42 @@ def test_a_command_sends_no_secret(vm, north, command):
     assert refusal.status != 0 and ".pvmignore cannot be read" in refusal.err
     assert "save it as UTF-8" in refusal.err and "smaller" not in refusal.err
     expect_no_secret(vm)
+
+
+def test_secret_files_need_a_line_in_pvmignore(vm, north):
+    key = "-----BEGIN OPENSSH PRIVATE KEY-----\nsecret %s\n"
+    write_keys(vm, [".env", "app/.env.local", ".netrc", ".ssh/config", ".aws/credentials"])
+    for name in "id_rsa", "tls.key", "deploy":
+        vm.write(name, key % name)
+    vm.write(".env.example", "KEY=\n")
+    vm.write("cert.pem", "-----BEGIN CERTIFICATE-----\n")
+    vm.sh("chmod 600 deploy input")
+    vm.sh(COMMANDS["run"], "./.env.example ./cert.pem ./input\n")
+    expect_no_secret(vm)
+    vm.write(".pvmignore", "!*\n!.env\n")
+    vm.sh(f"{RUN} --once cat .env", "secret .env\n")
+
+
+@pytest.mark.parametrize("start, option", [
+    (f"{RUN} --once", "--env"), ("pvm -np 1 -S north --no-local", "--env"),
+    ("pvm mpirun --host north", "-x")])
+def test_a_secret_variable_travels_only_by_its_name(vm, north, start, option):
+    vm.write("show", '#!/bin/sh\necho "$MY_API_KEY/$SORT_KEY"; exit $1\n')
+    vm.sh("chmod +x show; pvm add north >&2")
+    vm.env.update(MY_API_KEY="plum", SORT_KEY="2")
+    quiet = vm.sh(f"{start} ./show 0",
+                  f"PVM has not sent this secret; it needs {option} MY_API_KEY/2\n")
+    assert "MY_API_KEY" not in quiet.err
+    vm.sh(f"{start} ./show 1", status=1, err="MY_API_KEY")
+    vm.sh(f"{start} {option} MY_API_KEY ./show 0", "plum/2\n")
+    vm.sh(f"{start} printenv MY_API_KEY", "plum\n")
+    vm.sh("pvm run --once ./show 0; pvm -np 1 ./show 0; pvm mpirun -n 1 ./show 0", "plum/2\n" * 3)
+
+
+def test_a_detached_run_stores_no_secret_variable(vm, north):
+    vm.env.update(MY_API_KEY="plum-of-the-shell")
+    vm.sh("pvm run -S north --detach --name r --once true && pvm runs r wait")
+    vm.sh("grep -rls plum-of-the-shell ~", "", status=None)
 
 
 def test_keys_are_found_however_they_are_named(vm, north):

@@ -170,6 +170,9 @@ void dispatch_end_attempt(struct dispatch *dispatch, struct remote *remote, stru
         last_output_describe(job, &error);
         if (!remote->site.is_own || remote->site.hello.node)
             notes_tell_refusal(&dispatch->notes, dispatch->display, job);
+        if (!remote->site.is_own || dispatch->options->detaches)
+            notes_tell_withheld(&dispatch->notes, dispatch->display, job,
+                                &dispatch->plan->variables.elsewhere);
     }
     struct attempt attempt = {remote->id, job->binding.number, job->result.run_us,
                               result_is_success(&job->result), .error = error.text};

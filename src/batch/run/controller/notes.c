@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The display removes repeated warnings; this file only removes similar ones. */
+#include "run/options/variables.h"
 #include "run/controller/notes.h"
 
 #include "base/hash.h"
@@ -77,6 +78,16 @@ void notes_tell_refusal(struct notes *notes, struct display *display, const stru
     if (verdict == LOADER_LACKS_LIBRARY || verdict == LOADER_LACKS_LIBC)
         text_addf(&text, "; or name it in the command, so that all its libraries are sent");
     notes_tell(notes, display, job->host, &(struct record){.body = text_reader(&text)});
+    strbuf_fini(&text);
+}
+
+void notes_tell_withheld(struct notes *notes, struct display *display, const struct job *job,
+                         const struct strbuf *variables)
+{
+    struct strbuf text = {0};
+    variables_tell_withheld(variables, &text);
+    if (text.length > 0)
+        notes_tell(notes, display, job->host, &(struct record){.body = text_reader(&text)});
     strbuf_fini(&text);
 }
 

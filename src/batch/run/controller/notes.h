@@ -18,6 +18,9 @@ void notes_tell(struct notes *notes, struct display *display, const char *host,
                 const struct record *note);
 /* If a loader, the processor or srun has refused a program of the failed |job|, tells why. */
 void notes_tell_refusal(struct notes *notes, struct display *display, const struct job *job);
+/* Names the secrets that the failed |job| has lacked among its |variables|. */
+void notes_tell_withheld(struct notes *notes, struct display *display, const struct job *job,
+                         const struct strbuf *variables);
 /* This is told each time. |job| is the one that runs again, or NULL for a rest. */
 void notes_tell_health(struct display *display, const struct health_event *event,
                        const struct job *job);

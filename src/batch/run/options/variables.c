@@ -106,6 +106,23 @@ static void hide_thread_counts_of_hosts(struct strbuf *list)
             text_addf(list, "%s=%c", *name, 0);
 }
 
+static bool is_in_command(const struct options *options, const char *variable)
+{
+    WORDS_EACH(word, &options->template.words)
+        if (environment_is_named_in(variable, word))
+            return true;
+    return options->launch && environment_is_named_in(variable, options->launch);
+}
+
+static void add_inherited(struct strbuf *list, const char *variable, bool is_withheld)
+{
+    if (is_withheld)
+        environment_add_withheld(list, variable, "--env ");
+    else
+        words_add(list, variable);
+    need_memory(!list->failed);
+}
+
 void variables_init(struct variables *variables, const struct options *options,
                     struct strbuf *warnings, struct strbuf *error)
 {
@@ -125,10 +142,13 @@ void variables_init(struct variables *variables, const struct options *options,
         }
     }
     for (char **variable = environ; *variable && passes_all; variable++) {
-        words_add(&variables->here, *variable);
+        const bool is_secret = environment_is_secret(*variable) &&
+                               !is_in_command(options, *variable) && !is_among(&names, *variable);
+        /* The journal of a detached run is stored on other computers too. */
+        add_inherited(&variables->here, *variable, is_secret && options->detaches);
         if (str_has_prefix(*variable, "PATH=") || environment_is_of_locale(*variable) ||
             (!environment_is_of_host(*variable) && !is_among(&ignored, *variable)))
-            words_add(&variables->elsewhere, *variable);
+            add_inherited(&variables->elsewhere, *variable, is_secret);
     }
     if (options->needs.cpus)
         hide_thread_counts_of_hosts(&variables->elsewhere);
@@ -138,6 +158,17 @@ void variables_init(struct variables *variables, const struct options *options,
         text_addf(&variables->named, NICE_VARIABLE "%d%c", own_nice, 0);
     strbuf_fini(&names);
     strbuf_fini(&ignored);
+}
+
+void variables_tell_withheld(const struct strbuf *list, struct strbuf *text)
+{
+    const size_t start = text->length;
+    WORDS_EACH(variable, list)
+        if (environment_is_withheld(variable))
+            text_addf(text, "%s%.*s",
+                      text->length > start ? "," : "secrets are not sent; if jobs need one, pass "
+                                                   "it by --env ",
+                      (int)strcspn(variable, "="), variable);
 }
 
 void variables_fini(struct variables *variables)

@@ -22,6 +22,8 @@ struct variables {
 /* Appends to the word list |warnings|. */
 void variables_init(struct variables *variables, const struct options *options,
                     struct strbuf *warnings, struct strbuf *error);
+/* Appends a remark that names the secrets for which |list| has stand-ins, if there are any. */
+void variables_tell_withheld(const struct strbuf *list, struct strbuf *text);
 void variables_fini(struct variables *variables);
 
 #endif

@@ -3,6 +3,7 @@
 #include "core/tasks/owner.h"
 
 #include "base/checkpoint.h"
+#include "base/environment.h"
 #include "base/hash.h"
 #include "base/owner.h"
 #include "base/report.h"
@@ -65,6 +66,42 @@ static void check_dependent(struct node *node, struct child *child, bool is_firs
         child_send_signal(node, child, -SIGNAL_KILL);
     else if (host && !node_is_own_tid(node, owner) && is_first_of_part)
         send_about_owner(node, host->info.epoch, owner, false);
+}
+
+static const char *stand_in_for(struct node *node, const char *variable, bool has_ranks)
+{
+    struct strbuf text = {0};
+    environment_add_withheld(&text, variable, has_ranks ? "-x " : "--env ");
+    const char *stand_in = text.failed ? NULL : arena_strdup(&node->scratch, text.text);
+    strbuf_fini(&text);
+    return start_require_text(node, stand_in);
+}
+
+struct wire_caller_list owner_withhold_secrets(struct node *node, struct wire_caller_list callers)
+{
+    const struct wire_texts login = caller_owner(caller_in(callers))->login;
+    if (login.count == 0)
+        return callers;
+    struct {
+        struct wire_caller caller;
+        struct wire_owner owner;
+        const char *login[];
+    } *copy = arena_alloc(&node->scratch, sizeof(*copy) + login.count * sizeof(*login.items));
+    if (!copy) {
+        start_require_text(node, NULL);
+        return (struct wire_caller_list){0};
+    }
+    copy->caller = *callers.items;
+    copy->owner = *callers.items->owner.items;
+    copy->caller.owner.items = &copy->owner;
+    copy->owner.login.items = copy->login;
+    for (size_t i = 0; i < login.count; i++) {
+        const char *variable = login.items[i];
+        copy->login[i] = environment_is_secret(variable) && !environment_is_withheld(variable)
+                             ? stand_in_for(node, variable, copy->caller.has_ranks)
+                             : variable;
+    }
+    return (struct wire_caller_list){1, &copy->caller};
 }
 
 void owner_adopt(struct node *node, struct child *child, const struct wire_dm_spawn *spawn,

@@ -85,6 +85,7 @@ static void send_part(struct node *node, const struct wait *wait, struct wait_pa
     struct wire_sink sinks[2];
     get_sinks(node, wait, sinks);
     tracing_expect(node, &sinks[SINK_TRACE]);
+    message.dm_spawn.caller = owner_withhold_secrets(node, request->caller);
     node_send(node, part.host, &message);
 }
 

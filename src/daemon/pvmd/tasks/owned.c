@@ -90,12 +90,16 @@ static void add_for_same_computer(struct strbuf *variables, const char *const *g
 
 /* Variables of a host among |given| are the daemon's additions, or were exported by name. */
 static void add_for_other_computer(struct arena *arena, struct strbuf *variables,
-                                   const char *const *given)
+                                   const char *const *given, struct wire_texts login)
 {
     static const char *const profile[] = {ENVIRONMENT_PROFILE_NAMES "=",
                                           ENVIRONMENT_PROFILE_PATH "=",
                                           ENVIRONMENT_PROFILE_JOINED "="};
     struct strbuf text = {0};
+    ARRAY_EACH(each, login.items, login.count) {
+        if (environment_is_withheld(*each))
+            add_variable(variables, *each);
+    }
     add_variables_of_kind(&text, (const char *const *)environ, false);
     for (size_t i = 0; i < ARRAY_LEN(profile); i++) {
         const char *value = environment_value((const char *const *)environ, profile[i]);
@@ -254,7 +258,7 @@ int owned_prepare(struct daemon *daemon, struct child_start *child)
     struct process_attributes attributes = {.flags = choose_flags(daemon, child, owner, is_far)};
     choose_traits(daemon, child, owner, &attributes.traits);
     if (owner->brings_all && !is_own_computer(owner))
-        add_for_other_computer(&daemon->effects.arena, &variables, given);
+        add_for_other_computer(&daemon->effects.arena, &variables, given, owner->login);
     else
         add_for_same_computer(&variables, given, owner->login, is_far,
                               daemon->config->pool.is_given);

@@ -70,6 +70,11 @@ void inherit_take_traits(const char *traits, const char *computer)
     need_memory(!taken_traits.failed);
 }
 
+static bool stays_here(const char *variable)
+{
+    return environment_is_of_host(variable) || environment_is_secret(variable);
+}
+
 /* This console may be a task of another, whose numbers are not those of our tasks. */
 void inherit_describe_owner(struct wire_owner *owner)
 {
@@ -79,7 +84,7 @@ void inherit_describe_owner(struct wire_owner *owner)
     mem_free((void *)login);
     login = allocate(str_list_length((const char *const *)environ) + 1, sizeof(*login));
     for (char **variable = environ; *variable; variable++) {
-        if (environment_is_of_host(*variable) && !environment_is_of_task(*variable) &&
+        if (stays_here(*variable) && !environment_is_of_task(*variable) &&
             !str_has_any_prefix(*variable, NAMES("PVM_INDEX=", "PVM_COUNT=")))
             login[count++] = *variable;
     }
@@ -107,16 +112,38 @@ static bool is_overridden(const struct strbuf *list, const char *assignment)
     return false;
 }
 
+static bool is_named_by(char *const *arguments, const char *variable)
+{
+    while (*arguments && !environment_is_named_in(variable, *arguments))
+        arguments++;
+    return *arguments != NULL;
+}
+
+void inherit_list_withheld(const struct strbuf *further, char *const *arguments,
+                           struct strbuf *names)
+{
+    char **options = words_array(further);
+    for (char **variable = environ; *variable; variable++) {
+        if (environment_is_secret(*variable) && !is_named_by(arguments, *variable) &&
+            !is_named_by(options, *variable))
+            text_addf(names, "%s%.*s", names->length > 0 ? ", " : "", (int)strcspn(*variable, "="),
+                      *variable);
+    }
+    mem_free((void *)options);
+}
+
 /* The variables of this host stay out of PVM_EXPORT, so that a program or -x can still export one
  * of them to all hosts. */
-void inherit_list_variables(const struct strbuf *further, struct strbuf *variables)
+void inherit_list_variables(const struct strbuf *further, char *const *arguments,
+                            struct strbuf *variables)
 {
     const char *given = settings_text(SETTING_PVM_EXPORT);
     text_addf(variables, "PVM_EXPORT=%s%sPVM_BIND:PVM_RESUMED:" OWNER_VARIABLE "%s",
               given ? given : "", given ? ":" : "",
               getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
     for (char **variable = environ; *variable; variable++)
-        if (!environment_is_of_host(*variable))
+        if (!stays_here(*variable) ||
+            (environment_is_secret(*variable) && is_named_by(arguments, *variable)))
             text_addf(variables, ":%.*s", (int)strcspn(*variable, "="), *variable);
     WORDS_EACH(variable, further)
         text_addf(variables, ":%.*s", (int)strcspn(variable, "="), variable);

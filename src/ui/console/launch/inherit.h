@@ -12,8 +12,13 @@
 /* Fills in the streams, the traits and the login of |owner|, until the next call. */
 void inherit_describe_owner(struct wire_owner *owner);
 /* Appends what pvmi_spawn_with() needs to the word list |variables|, so that the tasks get those of
- * this process. |further| is a word list of NAME or NAME=VALUE, as for -x. */
-void inherit_list_variables(const struct strbuf *further, struct strbuf *variables);
+ * this process. |further| is a word list of NAME or NAME=VALUE, as for -x. A secret goes to other
+ * hosts only if that list or one of the |arguments| names it. */
+void inherit_list_variables(const struct strbuf *further, char *const *arguments,
+                            struct strbuf *variables);
+/* Appends the names of the other secrets, between commas. */
+void inherit_list_withheld(const struct strbuf *further, char *const *arguments,
+                           struct strbuf *names);
 /* Appends the traits of this process, and the word for its computer (system/traits.h). */
 void inherit_describe(struct strbuf *traits, struct strbuf *computer);
 /* Makes the tasks inherit these traits, which another console has described, instead of ours. */

@@ -340,9 +340,23 @@ static int run_until_done(struct console *console, struct launch *launch, int co
     return 1;
 }
 
+static void tell_withheld(const struct launch *launch, int own_host)
+{
+    struct strbuf names = {0};
+    const size_t own_count = map_get(&launch->used_hosts, (uint32_t)own_host) ? 1 : 0;
+    inherit_list_withheld(&launch->parts->variables, launch->parts->argv, &names);
+    if (names.length > 0 && launch->used_hosts.count > own_count)
+        out_explain("other hosts have not got the secrets %s; if the program needs one, pass it by "
+                    "%s NAME",
+                    names.text, launch->has_ranks ? "-x" : "--env");
+    strbuf_fini(&names);
+}
+
 int launch_run(struct console *console, struct launch *launch)
 {
     detach_enter(launch);
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        text_append(&part->variables, &launch->variables);
     const int count = count_tasks(console, launch);
     shared_files_begin(launch, count);
     if (!count)
@@ -360,6 +374,8 @@ int launch_run(struct console *console, struct launch *launch)
     int *tids = allocate((size_t)count, sizeof(*tids));
     pvmi_keep_arrived(true);
     const int status = run_until_done(console, launch, count, tids);
+    if (status != 0 && !launch->end_signal)
+        tell_withheld(launch, pvm_tidtohost(console->tid));
     saver_close(launch->saver, status == 0 && !launch->end_signal,
                 launch->has_lost_daemon || launch->is_cut_off);
     pvmi_keep_arrived(false);
@@ -370,6 +386,7 @@ int launch_run(struct console *console, struct launch *launch)
 void launch_fini(struct launch *launch)
 {
     strbuf_fini(&launch->input);
+    strbuf_fini(&launch->variables);
     strbuf_fini(&launch->check_ignored);
     map_fini(&launch->used_hosts);
     strbuf_fini(&launch->job_options);

@@ -64,6 +64,7 @@ struct launch {
     size_t computer_count;    /* at most */
     struct job_hosts hosts;
     struct checkpoint_request checkpoint;
+    struct strbuf variables; /* word list: --env, for all parts */
     const char *input_path; /* NULL = standard input */
     const char *name;
     struct strbuf job_options;  /* word list: those that --detach passes on as they are */

@@ -78,7 +78,7 @@ static int request_spawn(const struct launch *launch, struct launch_part *part, 
     str_format(path, sizeof(path), "%s/%s", folder, part->program);
     char *file = is_relative ? path : part->program;
     struct strbuf words = {0};
-    inherit_list_variables(&part->variables, &words);
+    inherit_list_variables(&part->variables, part->argv, &words);
     char **variables = words_array(&words), **nodes = words_array(&part->nodes);
     caller.slots = (struct wire_span_list){part->slots.count, part->slots.items};
     caller.nodes = (struct wire_texts){words_count(&part->nodes), (const char *const *)nodes};

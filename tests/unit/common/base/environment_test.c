@@ -95,11 +95,39 @@ static void test_locale(void)
        "that of the profile wins");
 }
 
+static void test_secrets(void)
+{
+    struct strbuf list = {0};
+    bool is_right = true;
+    for (const char *const *at = LIST("AWS_SECRET_ACCESS_KEY=k", "OPENAI_API_KEY=k", "API_KEY=k",
+                                      "PASSWORD=k", "DB_PASSWORD", "HF_TOKEN=k");
+         *at; at++)
+        is_right &= environment_is_secret(*at);
+    OK(is_right, "keys, tokens and passwords are secrets");
+    for (const char *const *at = LIST("PAD_TOKEN=k", "SORT_KEY=k", "USE_PASSWORD=no", "API_KEY=",
+                                      "API_KEY_FILE=k", "MYAPI_KEY=k", "A=B_SECRET");
+         *at; at++)
+        is_right &= !environment_is_secret(*at);
+    OK(is_right, "settings with similar names are not");
+    OK(environment_is_named_in("API_KEY=k", "curl -u \"${API_KEY}\"") &&
+           !environment_is_named_in("API_KEY=k", "$MY_API_KEY $API_KEY2"),
+       "a command names one by a whole word");
+    environment_add_withheld(&list, "API_KEY=plum", "--env ");
+    OK(environment_is_withheld(list.text) && strstr(list.text, "--env API_KEY") &&
+           !strstr(list.text, "plum"),
+       "the stand-in names the option");
+    OK(gives(LIST(list.text), LIST("A=1"), ENVIRONMENT_SAME_COMPUTER, list.text) &&
+           gives(LIST(list.text), LIST("API_KEY=own"), 0, "API_KEY=own"),
+       "it gives way only to the worker's own value");
+    strbuf_fini(&list);
+}
+
 int main(void)
 {
     test_places();
     test_profile();
     test_folders();
     test_locale();
+    test_secrets();
     return tap_done();
 }
