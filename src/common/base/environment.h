@@ -44,7 +44,8 @@ bool environment_is_of_task(const char *variable);
 /* Those that a scheduler sets for each compute node, and those of a task. */
 bool environment_is_of_node(const char *variable);
 /* True for all these too. A client need not send these to another computer. */
-bool environment_is_of_host(const char *variable);/* True for a key, token or password such as AWS_SECRET_ACCESS_KEY. Also accepts a bare name. */
+bool environment_is_of_host(const char *variable);
+/* True for a key, token or password such as AWS_SECRET_ACCESS_KEY. Also accepts a bare name. */
 bool environment_is_secret(const char *variable);
 /* True if the name of |variable| is a word of |text|, as in "curl -u $API_KEY". */
 bool environment_is_named_in(const char *variable, const char *text);

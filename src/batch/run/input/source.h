@@ -35,7 +35,7 @@ struct source {
     bool is_linked;      /* it steps together with the source before it */
     bool is_paired;      /* or with the one after it */
     bool has_told_ends;
-    bool has_gap; /* it has skipped a blank line, and its rows are paired with others */
+    bool has_gap;    /* it has skipped a blank line, and its rows are paired with others */
     uint64_t period; /* of the linked sources that it leads: steps until they start again */
     uint64_t step;
 };

@@ -166,8 +166,9 @@ void variables_tell_withheld(const struct strbuf *list, struct strbuf *text)
     WORDS_EACH(variable, list)
         if (environment_is_withheld(variable))
             text_addf(text, "%s%.*s",
-                      text->length > start ? "," : "secrets are not sent; if jobs need one, pass "
-                                                   "it by --env ",
+                      text->length > start ? ","
+                                           : "secrets are not sent; if jobs need one, pass "
+                                             "it by --env ",
                       (int)strcspn(variable, "="), variable);
 }
 

@@ -20,7 +20,7 @@
 #include "core/messages/service_msg.h"
 #include "core/state/state.h"
 
-/* Returns |callers| for another host: the owner's secrets have stand-ins. It lasts for this step. */
+/* Returns |callers| with stand-ins for the owner's secrets. The copy lasts for this step. */
 struct wire_caller_list owner_withhold_secrets(struct node *node, struct wire_caller_list callers);
 /* Reads the request for the new |child|, which is number |index| of all hosts' parts. */
 void owner_adopt(struct node *node, struct child *child, const struct wire_dm_spawn *spawn,

@@ -104,8 +104,8 @@ static void test_secrets(void)
          *at; at++)
         is_right &= environment_is_secret(*at);
     OK(is_right, "keys, tokens and passwords are secrets");
-    for (const char *const *at = LIST("PAD_TOKEN=k", "SORT_KEY=k", "USE_PASSWORD=no", "API_KEY=",
-                                      "API_KEY_FILE=k", "MYAPI_KEY=k", "A=B_SECRET");
+    for (const char *const *at = LIST("PAD_TOKEN=k", "SORT_KEY=k", "USE_PASSWORD=no",
+                                      "API_KEY=", "API_KEY_FILE=k", "MYAPI_KEY=k", "A=B_SECRET");
          *at; at++)
         is_right &= !environment_is_secret(*at);
     OK(is_right, "settings with similar names are not");
