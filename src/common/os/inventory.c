@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads, compares and shrinks an inventory. inventory_listing.c makes it. */
+/* Reads, compares and filters an inventory. inventory_listing.c makes it. */
 #include "os/inventory.h"
 
 #include "base/each.h"
 #include "base/hash.h"
-#include "base/mem.h"
 #include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory_format.h"
@@ -16,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PARTIAL_ENDING " (" REMEDY ")"
+#define LIST_END "//" /* in a bare inventory; older journals have names before it */
 
 bool inventory_is_current(const struct inventory_entry *entry, const char *path,
                           struct stat *status)
@@ -56,19 +55,12 @@ const char *inventory_left_out(const struct strbuf *inventory)
     return list_end ? list_end + strlen(LIST_END) : text;
 }
 
-void inventory_list_too_large(const struct strbuf *inventory, struct strbuf *names)
-{
-    const char *at = second_string(inventory);
-    for (size_t length; *at == '/' && (length = strcspn(at + 1, "/")) > 0; at += 1 + length)
-        strbuf_addf(names, "%.*s%c", (int)length, at + 1, 0);
-}
-
 bool inventory_lacks_patterns(const struct strbuf *inventory)
 {
     return str_has_prefix(strbuf_text(inventory), IGNORE_UNREADABLE);
 }
 
-bool inventory_is_partial(const struct strbuf *inventory)
+bool inventory_is_bare(const struct strbuf *inventory)
 {
     return *second_string(inventory) == '/';
 }
@@ -272,101 +264,17 @@ void inventory_compare(const struct strbuf *inventory, const char *folder, struc
                     inventory->text);
 }
 
-/* ---- a partial inventory ---- */
-
-/* An entry of the top folder, with all below it. */
-struct part {
-    const char *name;
-    struct inventory_size size;
-    double weight; /* the share of the limit that it comes nearer to */
-};
-
-struct parts {
-    struct part *items;
-    size_t count, capacity;
-    struct inventory_size limit;
-    bool failed;
-};
-
-static void add_part(struct parts *parts, const char *name, struct inventory_size size)
+void inventory_make_bare(struct strbuf *inventory, const char *reason,
+                         bool (*keeps)(void *context, const struct inventory_entry *entry),
+                         void *context)
 {
-    const bool is_top = !strchr(name, '/');
-    parts->failed |= is_top && MEM_GROW(&parts->items, &parts->capacity, parts->count + 1) < 0;
-    if (parts->failed)
-        return;
-    if (is_top)
-        parts->items[parts->count++] = (struct part){.name = name};
-    CHECK(parts->count > 0); /* a directory comes before its entries */
-    struct part *part = &parts->items[parts->count - 1];
-    part->size.count += size.count;
-    part->size.bytes += size.bytes;
-    part->weight = MAX_OF((double)part->size.count / (double)parts->limit.count,
-                          (double)part->size.bytes / (double)parts->limit.bytes);
-}
-
-static int lightest_first(const void *one, const void *other)
-{
-    const struct part *a = one, *b = other;
-    if (a->weight == b->weight)
-        return strcmp(a->name, b->name);
-    return a->weight < b->weight ? -1 : 1;
-}
-
-/* Puts the hashes of the parts that do not fit into |dropped|, and begins the second string. */
-static void drop_parts(struct parts *parts, struct map *dropped, struct strbuf *text)
-{
-    struct strbuf named = {0};
-    struct inventory_size taken = {0};
-    if (parts->count > 0)
-        qsort(parts->items, parts->count, sizeof(*parts->items), lightest_first);
-    ARRAY_EACH(part, parts->items, parts->count) {
-        const struct inventory_size with = {taken.count + part->size.count,
-                                            taken.bytes + part->size.bytes};
-        if (!is_above(with, parts->limit)) {
-            taken = with;
-            continue;
-        }
-        text->failed |= map_put_flags(dropped, hash_text(HASH_BEGIN, part->name), 1) < 0;
-        strbuf_addf(text, "/%s", part->name);
-        if (dropped->count <= NAMED_MAX)
-            strbuf_addf(&named, "%s%.100s", named.length > 0 ? ", " : "", part->name);
-    }
-    strbuf_addf(text, LIST_END "%s", strbuf_text(&named));
-    if (dropped->count > NAMED_MAX)
-        strbuf_addf(text, " and %zu more", dropped->count - NAMED_MAX);
-    strbuf_fini(&named);
-}
-
-void inventory_shrink(struct strbuf *inventory, struct inventory_size limit, const char *cause)
-{
-    struct parts parts = {.limit = limit};
-    struct strbuf absent = {0}, small = {0};
-    struct map dropped = {0};
-    const char *others = inventory_left_out(inventory), *ending = strstr(others, PARTIAL_ENDING);
-    inventory_list_too_large(inventory, &absent);
-    for (size_t at = 0; at < absent.length; at += strlen(absent.text + at) + 1)
-        add_part(&parts, absent.text + at, (struct inventory_size){.count = limit.count + 1});
-    INVENTORY_EACH(entry, inventory)
-        add_part(&parts, entry.name,
-                 (struct inventory_size){1, entry.kind == INVENTORY_FILE ? entry.size_bytes : 0});
-    strbuf_add(&small, "", 1);
-    drop_parts(&parts, &dropped, &small);
-    if (cause)
-        strbuf_addf(&small, ", because %s", cause);
-    else
-        strbuf_addf(&small, ", because the folder is above " LIMIT_FORMAT, limit.bytes >> 20,
-                    limit.count);
-    if (!ending)
-        strbuf_addf(&small, PARTIAL_ENDING "%s", *others ? ", and " : "");
-    strbuf_addf(&small, "%s%c", ending ? ending : others, 0);
+    struct strbuf bare = {0};
     size_t start = entries_start(inventory);
+    strbuf_addf(&bare, "%c" LIST_END "%s%c", 0, reason, 0);
     for (struct inventory_entry entry = {0}; inventory_next(inventory, &entry); start = entry.end)
-        if (!map_get_flags(&dropped, hash_bytes(HASH_BEGIN, entry.name, strcspn(entry.name, "/"))))
-            strbuf_add(&small, inventory->text + start, entry.end - start);
-    small.failed |= inventory->failed || absent.failed || parts.failed;
+        if (keeps(context, &entry))
+            strbuf_add(&bare, inventory->text + start, entry.end - start);
+    bare.failed |= inventory->failed;
     strbuf_fini(inventory);
-    *inventory = small;
-    strbuf_fini(&absent);
-    map_fini(&dropped);
-    mem_free(parts.items);
+    *inventory = bare;
 }

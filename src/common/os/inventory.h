@@ -67,7 +67,6 @@ struct inventory_source {
         *results; /* may be NULL; the hash_text() of names that no pattern leaves out */
     const struct map *followed;  /* may be NULL; the hash_text() of links that a host needs whole */
     struct inventory_size limit; /* zeros = INVENTORY_SMALL */
-    bool may_be_partial;         /* above the limit, as after inventory_shrink() */
     bool follows_links;          /* as if all were in |followed| */
     bool is_for_copy;  /* if it is whole, the caller adds its digests: inventory_set_digest() */
     bool may_be_home;  /* the home is listed, but for its hidden entries that are no |results| */
@@ -92,17 +91,16 @@ bool inventory_make_part(struct strbuf *inventory, const struct inventory_source
 /* True if |path| still has the size and time of |entry|. It sets |status| if |path| exists. */
 bool inventory_is_current(const struct inventory_entry *entry, const char *path,
                           struct stat *status);
-/* Names the first few entries that are left out, for the user; or is "". */
+/* For the user: the first few entries that are left out, or why it is bare; or "". */
 const char *inventory_left_out(const struct strbuf *inventory);
-/* Leaves out the largest entries of the top folder until the rest is within |limit|. The user is
- * told the |cause|, or with NULL that limit. */
-void inventory_shrink(struct strbuf *inventory, struct inventory_size limit, const char *cause);
+/* Leaves only the entries that it |keeps|, and marks it as bare for this |reason|. */
+void inventory_make_bare(struct strbuf *inventory, const char *reason,
+                         bool (*keeps)(void *context, const struct inventory_entry *entry),
+                         void *context);
 /* True if it is not whole because .pvmignore cannot be read. */
 bool inventory_lacks_patterns(const struct strbuf *inventory);
-/* True if the largest entries are left out. */
-bool inventory_is_partial(const struct strbuf *inventory);
-/* Appends the names of all these entries to the list of strings |names|. */
-void inventory_list_too_large(const struct strbuf *inventory, struct strbuf *names);
+/* True if it has only some chosen entries of the folder: run/files/bare_copy.h. */
+bool inventory_is_bare(const struct strbuf *inventory);
 /* The sum of the sizes of its files. */
 uint64_t inventory_bytes(const struct strbuf *inventory);
 bool inventory_exceeds(const struct strbuf *inventory, struct inventory_size limit);

@@ -7,10 +7,6 @@
 
 #include <inttypes.h>
 
-#define REMEDY "to send all of it, write `pvm run --copy-folder ...`"
-#define LIST_END "//"
-#define LIMIT_FORMAT "%" PRIu64 " MiB or %" PRIu64 " files"
-
 enum { NAMED_MAX = 5, PATH_BYTES = WALK_PATH_BYTES };
 
 static inline bool is_above(struct inventory_size size, struct inventory_size limit)

@@ -16,9 +16,8 @@
 #include <unistd.h>
 
 enum {
-    WALKED_BEYOND_LIMIT = 40000,             /* entries, to name the large parts */
-    WEIGHED_MAX = 2 * INVENTORY_ENTRIES_MAX, /* a folder that comes later counts as too large */
-    LARGE_PARTS = 10                         /* a part is named if it takes a tenth of a limit */
+    WALKED_BEYOND_LIMIT = 40000, /* entries, to name the large parts */
+    LARGE_PARTS = 10             /* a part is named if it takes a tenth of a limit */
 };
 
 struct listing {
@@ -32,14 +31,13 @@ struct listing {
     struct map home_names; /* hash_text() of the names under which the walk has met it */
     bool failed;           /* no memory */
     struct strbuf entries; /* an inventory whose first two strings are empty */
-    struct strbuf large_parts, too_large, left_out;
+    struct strbuf large_parts, left_out;
     bool keeps_links, has_links; /* to the outside */
     struct map first_names;      /* inode_key() of a file with hard links -> a string */
     bool has_ignored_folder, has_outward_folder;
     uint64_t left_out_count;
     struct inventory_size limit, size, before_part;
-    size_t part_start; /* in |entries| */
-    bool may_be_link;  /* the next entry; its status may be that of the target */
+    bool may_be_link; /* the next entry; its status may be that of the target */
     uid_t uid;
 };
 
@@ -171,20 +169,6 @@ static bool is_ignored(struct listing *listing, const char *path, bool is_folder
     return matches || (listing->has_ignored_folder && lies_in_ignored(listing, name));
 }
 
-static struct inventory_size size_of_part(const struct listing *listing)
-{
-    const uint64_t count = listing->size.count - listing->before_part.count;
-    const bool is_late = listing->source->may_be_partial && count > 1 &&
-                         listing->size.count > WEIGHED_MAX;
-    return (struct inventory_size){is_late ? WEIGHED_MAX : count,
-                                   listing->size.bytes - listing->before_part.bytes};
-}
-
-static bool is_part_too_large(const struct listing *listing)
-{
-    return listing->source->may_be_partial && is_above(size_of_part(listing), listing->limit);
-}
-
 static bool may_read(const struct listing *listing, const char *path, const struct stat *status)
 {
     return (status->st_uid == listing->uid && status->st_mode & S_IRUSR) || access(path, R_OK) == 0;
@@ -266,7 +250,7 @@ static bool is_listed(void *context, const char *path, const char *below, const 
     struct listing *listing = context;
     const struct inventory_source *source = listing->source;
     const char *name = name_of(listing, path), *last = strrchr(path, '/') + 1;
-    if (is_part_too_large(listing) || (!source->may_be_home && is_private(listing, name)))
+    if (!source->may_be_home && is_private(listing, name))
         return false;
     if (*name && source->apart && map_get_flags(source->apart, inode_key(status)))
         return false;
@@ -289,20 +273,17 @@ static void end_part(void *context, const char *path, const char *below, const s
 {
     struct listing *listing = context;
     const char *name = name_of(listing, path);
-    const struct inventory_size size = size_of_part(listing);
+    const struct inventory_size size = {listing->size.count - listing->before_part.count,
+                                        listing->size.bytes - listing->before_part.bytes};
     const bool has_many = size.count > listing->limit.count / LARGE_PARTS;
     if (!*name || strchr(name, '/'))
         return;
-    if (is_part_too_large(listing)) {
-        strbuf_addf(&listing->too_large, "/%s", name);
-        listing->entries.length = MIN_OF(listing->part_start, listing->entries.length);
-    } else if (has_many || size.bytes > listing->limit.bytes / LARGE_PARTS) {
+    if (has_many || size.bytes > listing->limit.bytes / LARGE_PARTS) {
         strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " %s", name,
                     has_many && listing->walk.is_over ? "over " : "",
                     has_many ? size.count : size.bytes >> 20, has_many ? "files" : "MiB");
     }
     listing->before_part = listing->size;
-    listing->part_start = listing->entries.length;
 }
 
 static void add_entry(void *context, const char *path, const char *below, const struct stat *status)
@@ -342,7 +323,7 @@ static void add_entry(void *context, const char *path, const char *below, const 
         listing->size.bytes += (uint64_t)status->st_size;
     if (kind == INVENTORY_FILE && listing->source->sees_file)
         listing->source->sees_file(listing->source->context, name, status);
-    const bool is_unlimited = listing->source->may_be_partial || listing->source->follows_links ||
+    const bool is_unlimited = listing->source->follows_links ||
                               (listing->source->has_any_size &&
                                (listing->keeps_links || !listing->has_outward_folder));
     listing->walk.is_over = ++listing->size.count >= listing->limit.count + WALKED_BEYOND_LIMIT &&
@@ -363,7 +344,6 @@ static void begin_listing(struct listing *listing, const struct inventory_source
                                          .leave = end_part},
                                 .source = source,
                                 .limit = source->limit.count ? source->limit : INVENTORY_SMALL,
-                                .part_start = 2,
                                 .uid = getuid()};
     listing->patterns_problem = ignore_read(&listing->patterns, source->folder);
     ssh_keys_load(&listing->keys);
@@ -374,7 +354,7 @@ static void begin_listing(struct listing *listing, const struct inventory_source
 static bool has_failed(const struct listing *listing)
 {
     return listing->failed || listing->keys.failed || listing->patterns.failed ||
-           listing->entries.failed || listing->too_large.failed;
+           listing->entries.failed;
 }
 
 static void end_listing(struct listing *listing)
@@ -384,7 +364,6 @@ static void end_listing(struct listing *listing)
     strbuf_fini(&listing->patterns);
     strbuf_fini(&listing->entries);
     strbuf_fini(&listing->large_parts);
-    strbuf_fini(&listing->too_large);
     strbuf_fini(&listing->left_out);
     map_free_values(&listing->first_names);
 }
@@ -426,11 +405,13 @@ static void add_digests(struct strbuf *inventory, const char *folder)
 
 static void explain_size(const struct listing *listing, struct strbuf *text)
 {
-    strbuf_addf(text, "it is above the limit of " LIMIT_FORMAT " (list parts in .pvmignore%.400s)",
+    strbuf_addf(text,
+                "it is above the limit of %" PRIu64 " MiB or %" PRIu64
+                " files (list parts in .pvmignore%.400s)",
                 listing->limit.bytes >> 20, listing->limit.count,
                 strbuf_text(&listing->large_parts));
     if (listing->source->is_for_copy && !listing->source->omits_option)
-        strbuf_addf(text, "; " REMEDY);
+        strbuf_addf(text, "; to send all of it, write `pvm run --copy-folder ...`");
 }
 
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source)
@@ -452,8 +433,7 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         strbuf_addf(inventory, IGNORE_UNREADABLE "%s", listing.patterns_problem);
     else if (holds_home)
         strbuf_addf(inventory, "it holds your home");
-    else if (is_above(listing.size, listing.limit) && !source->has_any_size &&
-             !source->may_be_partial)
+    else if (is_above(listing.size, listing.limit) && !source->has_any_size)
         explain_size(&listing, inventory);
     else if (listing.entries.length > source->text_bytes_max)
         strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
@@ -461,13 +441,10 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         list_only_named(&listing);
     if (listing.left_out_count > NAMED_MAX)
         strbuf_addf(&listing.left_out, " and %" PRIu64 " more", listing.left_out_count - NAMED_MAX);
-    strbuf_addf(inventory, "%c%s%s%s%c", 0, strbuf_text(&listing.too_large),
-                listing.too_large.length > 0 ? LIST_END : "", strbuf_text(&listing.left_out), 0);
+    strbuf_addf(inventory, "%c%s%c", 0, strbuf_text(&listing.left_out), 0);
     inventory->failed |= has_failed(&listing);
     if (!inventory->failed)
         strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
-    if (source->may_be_partial && is_above(listing.size, listing.limit))
-        inventory_shrink(inventory, listing.limit, NULL);
     if (*strbuf_text(inventory) || !source->is_for_copy)
         add_digests(inventory, source->folder);
     end_listing(&listing);

@@ -613,8 +613,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
     case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
     case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record); break;
-    case RECORD_MIRROR:
-    case RECORD_FOLDER: take_folder(dispatch, remote, record); break;
+    case RECORD_MIRROR: take_folder(dispatch, remote, record); break;
     case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:
         if (job && job->block)
@@ -668,7 +667,6 @@ static void send_files(struct dispatch *dispatch, struct remote *remote)
     const bool had_copy = site->has_copy;
     dispatch->folders.snapshot.jobs_us = remotes_first_start_us(&dispatch->workers, dispatch->queue,
                                                                 dispatch->plan, plan_sees_folder);
-    dispatch->folders.unanswered_count = remotes_count_unanswered(&dispatch->workers);
     if (remote_awaits_others(remote, &dispatch->workers, dispatch->plan, dispatch->is_settled))
         return;
     if (!host_folders_decide(&dispatch->folders, site)) {

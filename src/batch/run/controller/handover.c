@@ -22,7 +22,7 @@ static bool works_in_place(const struct plan *plan, const struct site *site)
 void handover_ask(const struct handover *handover, const struct map *remotes, bool expects_workers)
 {
     const struct plan *plan = handover->carry.plan;
-    if (!plan->root || plan->options->tries <= 1 || !plan_wants_copy(plan, false))
+    if (!plan->root || plan->options->tries <= 1 || !plan_wants_copy(plan))
         return;
     bool has_copies = expects_workers;
     MAP_EACH(const struct remote, remote, remotes)

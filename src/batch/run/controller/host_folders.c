@@ -6,7 +6,6 @@
 #include "os/ssh_keys.h"
 #include "run/files/read_only_advice.h"
 #include "run/util/first_names.h"
-#include "run/files/partial_copy.h"
 #include "run/files/stale.h"
 #include "run/storing/result_log.h"
 #include "system/file.h"
@@ -68,7 +67,6 @@ static void list_folder(struct host_folders *folders, struct strbuf *inventory,
     struct snapshot snapshot = folders->snapshot;
     snapshot.stamps = stamps;
     snapshot.sent = &folders->copies.index;
-    snapshot.may_be_partial = snapshot_may_be_partial(snapshot.plan, &folders->copies.inventory);
     snapshot_make(&snapshot, inventory);
 }
 
@@ -132,12 +130,11 @@ static bool provide_inventory(struct host_folders *folders, const struct site *s
             read_inventory(folders);
         return old->length > 0;
     }
-    if (!folders->hashing.inventory && folders->unanswered_count == 0 &&
+    if (!folders->hashing.inventory &&
         (is_needed || (!*old->text && !folders->is_fresh && has_changed(folders, site)))) {
         folders->is_outdated = false;
         struct pair_table stamps = {0};
-        if (folders->is_copy_wanted)
-            result_log_create();
+        result_log_create();
         list_folder(folders, &folders->listed, &stamps);
         hashing_begin(&folders->hashing, plan->folders.text, &folders->listed);
         hashing_take_listed(&folders->hashing, stamps);
@@ -146,55 +143,36 @@ static bool provide_inventory(struct host_folders *folders, const struct site *s
     return !folders->hashing.inventory && !folders->is_outdated;
 }
 
-/* Of a folder that is not small, only the files that the command names are compared. */
-static bool is_compared_by_name(struct host_folders *folders, bool wants_copy)
+/* The inventory of the run becomes bare, since renewal_send() judges all copies by one. */
+static void shrink_inventory(struct host_folders *folders)
 {
-    const struct plan *plan = folders->snapshot.plan;
-    if (wants_copy || plan->root)
-        return false;
-    if (folders->named.length == 0)
-        plan_make_inventory(plan, (struct inventory_source){0}, &folders->named);
-    return *folders->named.text != '\0';
+    struct strbuf inventory = {0};
+    text_append(&inventory, &folders->copies.inventory);
+    snapshot_shrink(&folders->snapshot, &inventory);
+    if (!folders->has_jobs_in_copy)
+        renewal_fini(&folders->copies);
+    renewal_take(&folders->copies, inventory);
 }
 
-/* A detached run cannot list the named files, so it compares the small entries. */
-static const struct strbuf *inventory_for(struct host_folders *folders, struct site *site,
-                                          bool wants_copy)
+static void go_without_copy(const struct plan *plan, struct site *site)
 {
-    const struct plan *plan = folders->snapshot.plan;
-    const struct strbuf *whole = &folders->copies.inventory;
-    if (is_compared_by_name(folders, wants_copy))
-        return &folders->named;
-    const bool is_large = !*whole->text && inventory_exceeds(whole, INVENTORY_SMALL);
-    site->upload.may_be_declined = is_large && !site->takes_part &&
-                                   snapshot_may_be_partial(plan, whole);
-    if (!is_large || (wants_copy && !site->takes_part))
-        return whole;
-    text_cut(&site->part, 0);
-    text_append(&site->part, whole);
-    inventory_shrink(&site->part, INVENTORY_SMALL, wants_copy ? SNAPSHOT_NO_ROOM : NULL);
-    need_memory(!site->part.failed);
-    return &site->part;
-}
-
-static void describe_copy(const struct options *options, const struct strbuf *inventory,
-                          bool has_own, struct strbuf *text)
-{
-    if (inventory_is_partial(inventory))
-        partial_copy_describe(inventory, text);
-    if (has_own)
-        text_addf(text, "%s" OWN_FOLDER_WARNING "; use relative paths%s",
-                  text->length > 0 ? "; " : "",
-                  options->description.has_checkpoints ? "" : ", or pass --same-path");
+    const char *reason = plan->is_of_older_release ? "an older release of PVM has started the run"
+                                                   : "PVM_COPY is 0";
+    if (plan->options->copies_folder) {
+        site->is_refused = true;
+        text_addf(&site->remark, "this directory cannot be sent, because %s", reason);
+    } else {
+        text_addf(&site->remark, "this directory is not sent, because %s; %s", reason,
+                  plan_uses_scratch(plan, site)
+                      ? "only a program of yours is sent, and what --basefile names"
+                      : "jobs run in the host's own directory of this name");
+    }
 }
 
 bool host_folders_decide(struct host_folders *folders, struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
-    const bool has_own = site->hello.folder != 0;
-    const bool wants_copy = plan_wants_copy(plan, has_own);
-    const char *obstacle = plan->is_of_older_release ? "an older release of PVM has started the run"
-                                                     : NULL;
+    const struct strbuf *inventory = &folders->copies.inventory;
     strbuf_fini(&site->remark);
     if (site->shortage.length > 0) {
         text_append(&site->remark, &site->shortage);
@@ -202,44 +180,24 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
     }
     if (site->shortage.length > 0 || !plan_concerns_folder(plan, site))
         return true;
-    folders->is_compared |= !wants_copy;
-    folders->is_copy_wanted |= wants_copy;
-    if (!obstacle && wants_copy && !folders->hashing.inventory && !folders->is_fresh &&
-        awaits_files(folders, site))
-        return false;
-    if (!obstacle && !is_compared_by_name(folders, wants_copy) &&
-        !provide_inventory(folders, site)) {
-        if (wants_copy || !folders->is_late)
-            return false;
-        obstacle = "the run cannot read it now";
+    if (plan->is_of_older_release || !plan_wants_copy(plan)) {
+        go_without_copy(plan, site);
+        return true;
     }
+    if ((!folders->hashing.inventory && !folders->is_fresh && awaits_files(folders, site)) ||
+        !provide_inventory(folders, site))
+        return false;
+    if (site->needs_bare_copy && snapshot_may_shrink(plan, inventory))
+        shrink_inventory(folders);
     site->is_late = false;
-    site->inventory = obstacle ? NULL : inventory_for(folders, site, wants_copy);
+    site->inventory = inventory;
     site->upload.source = folders->supplier.files;
     site->upload.may_refer = true;
-    const char *reason = obstacle ? obstacle : site->inventory->text;
-    site->has_copy = wants_copy && !*reason;
-    site->is_refused = wants_copy && *reason &&
-                       (plan->options->copies_folder ||
-                        (site->inventory && inventory_lacks_patterns(site->inventory)) ||
-                        (plan->was_copied && !obstacle));
-    if (site->has_copy) {
-        describe_copy(folders->snapshot.plan->options, site->inventory,
-                      has_own && !plan->options->has_same_path, &site->remark);
-    } else if (site->is_refused) {
-        text_addf(&site->remark, "this folder cannot be sent, because %s", reason);
-    } else if (plan_uses_scratch(plan, site)) {
-        site->inventory = NULL;
-        text_addf(&site->remark,
-                  "this folder is not sent, because %s; only a program of yours "
-                  "is sent, and what --basefile names",
-                  *reason ? reason : "PVM_COPY is 0");
-    } else if (obstacle) {
-        text_addf(&site->remark,
-                  "unless this folder is shared, results stay on that host; the "
-                  "folder is not compared, because %s",
-                  obstacle);
-    }
+    site->upload.may_be_declined = snapshot_may_shrink(plan, inventory);
+    site->is_refused = *inventory->text != '\0';
+    site->has_copy = !site->is_refused;
+    if (site->is_refused)
+        text_addf(&site->remark, "this directory cannot be sent, because %s", inventory->text);
     return true;
 }
 
@@ -251,8 +209,6 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
     if (!site->has_copy || plan->root)
         return 0;
-    if (!folders->has_jobs_in_copy)
-        snapshot_note_copied(plan, &folders->copies.inventory);
     folders->has_jobs_in_copy = true;
     return renewal_send(&folders->copies, plan, site, job, problem);
 }
@@ -269,39 +225,10 @@ void host_folders_take_opened(struct host_folders *folders, const struct record 
 
 /* ---- the worker's answer ---- */
 
-static void describe_own(const struct options *options, const struct strbuf *inventory,
-                         const struct strbuf *differences, struct strbuf *text)
-{
-    const char *left_out = inventory_left_out(inventory);
-    const bool is_returned = options->returns.length > 0;
-    if (is_returned && differences->length == 0)
-        return;
-    text_addf(text, "jobs run in the host's own folder of this name%s%s",
-              is_returned ? "" : ", and results stay there", strbuf_text(differences));
-    if (*strbuf_text(inventory))
-        return;
-    text_addf(text, "; PVM has not compared %s%sthe files that only the host has", left_out,
-              *left_out ? ", or " : "");
-    if (!options->workdir)
-        text_addf(text, "; to run the jobs in a copy of your directory, use --copy-folder");
-}
-
 static void send_check(const struct host_folders *folders, struct site *site)
 {
     const bool may_ask = !folders->snapshot.plan->root && site->recheck_count++ < RECHECKS_MAX;
     record_put(sender_tail(&site->sender), RECORD_CHECK, may_ask ? 1 : 0, NULL, 0);
-}
-
-/* The answer to an earlier inventory is passed over, because a further answer follows. */
-static void take_answer(struct host_folders *folders, struct site *site,
-                        const struct record *record)
-{
-    if (site->unanswered_count == 0 || --site->unanswered_count > 0 || !site->inventory)
-        return;
-    struct strbuf body = record_text(record);
-    describe_own(folders->snapshot.plan->options, site->inventory, &body, &site->remark);
-    send_check(folders, site);
-    strbuf_fini(&body);
 }
 
 static void announce_transfer(struct host_folders *folders, const struct site *site)
@@ -318,10 +245,6 @@ bool host_folders_take(struct host_folders *folders, struct site *site, const st
                        struct strbuf *problem)
 {
     struct map *followed = folders->snapshot.plan->root ? NULL : &folders->followed;
-    if (record->type == RECORD_FOLDER) {
-        take_answer(folders, site, record);
-        return false;
-    }
     const size_t followed_count = folders->followed.count;
     const enum upload_event event = mirror_upload_take(&site->upload, record, &site->sender.batch,
                                                        followed, problem);
@@ -386,11 +309,6 @@ uint64_t host_folders_review(struct host_folders *folders, bool expects_workers,
 
 void host_folders_note(struct host_folders *folders, struct site *site)
 {
-    struct strbuf gaps = {0};
-    if (site->has_copy && site->inventory && !inventory_is_partial(site->inventory))
-        partial_copy_describe(site->inventory, &gaps);
-    display_remark(folders->display, strbuf_text(&gaps));
-    strbuf_fini(&gaps);
     if (site->remark.length == 0)
         return;
     display_warn(folders->display, site->name, site->remark.text);
@@ -440,7 +358,6 @@ void host_folders_fini(struct host_folders *folders)
                              &folders->snapshot.first_names);
     hashing_end(&folders->hashing);
     strbuf_fini(&folders->listed);
-    strbuf_fini(&folders->named);
     strbuf_fini(&folders->progress);
     map_fini(&folders->followed);
     map_fini(&folders->opened);
@@ -461,9 +378,11 @@ static void show_copy(const struct strbuf *inventory, struct display *display)
         count++;
         total_bytes += entry.size_bytes;
     }
+    const char *gap = inventory_is_bare(inventory) ? " of only what the command names, because "
+                                                   : "; the copy lacks ";
     display_say(display, "a host that lacks this directory gets a copy (%zu file%s, %s)%s%s", count,
                 count == 1 ? "" : "s", size_text(total_bytes, (char[SIZE_TEXT_BYTES]){0}),
-                *left_out ? "; the copy lacks " : "", left_out);
+                *left_out ? gap : "", left_out);
     INVENTORY_EACH(entry, inventory)
         display_say(display, "  %s%s", entry.name, entry.kind == INVENTORY_FOLDER ? "/" : "");
 }

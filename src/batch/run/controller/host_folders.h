@@ -2,10 +2,9 @@
 /*
  * The rule for the folder of a run (pvm-files(7)), and the warnings about it.
  *
- * A host that sees this very folder needs nothing. A host with a folder of its own gets the
- * inventory in a RECORD_FOLDER, and answers with the differences. A host that is to run jobs in a
- * copy gets an upload to its mirror (run/mirror/upload.h). RECORD_CHECK follows either, and only
- * then does the worker start jobs.
+ * A host that sees this very folder needs nothing. Any other runs its jobs in a copy, also if it
+ * has a folder of that name, and gets an upload to its mirror (run/mirror/upload.h). RECORD_CHECK
+ * follows, and only then does the worker start jobs.
  *
  * The inventory is made when the first host needs it, so a shared folder costs nothing. It is made
  * anew for a later host if one of its files has changed, since their old content is gone. The
@@ -40,16 +39,12 @@ struct host_folders {
     struct hashing hashing;
     bool is_fresh;          /* the inventory was made for the hosts that are decided in this turn */
     struct map followed;    /* os/inventory.h */
-    struct strbuf named;    /* for comparisons, if the folder is not small */
     struct strbuf progress; /* the line about the transfers of this turn */
     struct transfer_timer timer;
     bool has_long_transfer;  /* that is under way, and was told; nothing is to wait for its hosts */
     size_t key_count;        /* of os/ssh_keys.h, at the last look */
-    size_t unanswered_count; /* of the comparisons that are under way; the caller sets it */
     bool is_outdated;        /* the inventory is to be read or made anew */
-    bool is_late;            /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
-    bool is_compared, is_copy_wanted;                    /* on any host, so far */
     uint64_t copy_count;     /* of the trees that were made without reflinks */
     struct map opened;       /* path_key() of the names of each RECORD_OPENED */
     struct strbuf awaited;   /* snapshot_list_unfinished(), while late hosts wait */
@@ -67,8 +62,8 @@ bool host_folders_decide(struct host_folders *folders, struct site *site);
 /* Sends the files that |job| names, if |site| has them otherwise. 0, or -1 with |problem|. */
 int host_folders_renew(struct host_folders *folders, struct site *site, const struct binding *job,
                        struct strbuf *problem);
-/* Takes a RECORD_FOLDER or a RECORD_MIRROR. Returns true if |site| is to be decided and to get its
- * inventory again, or has declined it with a |shortage|. Sets |problem| if it can get no copy. */
+/* Takes a RECORD_MIRROR. Returns true if |site| is to be decided and to get its inventory again, or
+ * has declined it with a |shortage|. Sets |problem| if it can get no copy. */
 bool host_folders_take(struct host_folders *folders, struct site *site, const struct record *record,
                        struct strbuf *problem);
 /* Adds a slice of its upload to the batch of |site|. Returns true if more can follow at once. */
@@ -78,7 +73,7 @@ void host_folders_take_opened(struct host_folders *folders, const struct record 
 /* In each turn, after the hosts are decided; the inventory |is_awaited| if one must wait. Calls
  * host_folders_tell(), and returns when the next turn is due. */
 uint64_t host_folders_review(struct host_folders *folders, bool expects_workers, bool is_awaited);
-/* Warns if jobs on |site| may read other files than the user's, or leave their results there. */
+/* Warns if the user has kept |site| from getting a copy. */
 void host_folders_note(struct host_folders *folders, struct site *site);
 /* Prints the new warnings, unless they |may_wait| for further hosts. */
 void host_folders_tell(struct host_folders *folders, bool may_wait);

@@ -21,7 +21,6 @@ void remote_free(struct remote *remote)
     sender_fini(&remote->site.sender);
     mirror_upload_end(&remote->site.upload);
     strbuf_fini(&remote->site.remark);
-    strbuf_fini(&remote->site.part);
     strbuf_fini(&remote->site.shortage);
     strbuf_fini(&remote->kept_folder);
     strbuf_fini(&remote->standby_problem);
@@ -85,7 +84,7 @@ bool remote_awaits_others(struct remote *remote, const struct map *remotes, cons
         return false;
     bool may_come = !is_settled;
     MAP_EACH(const struct remote, other, remotes) {
-        if (other->state == UNFIT || other->site.takes_part || other->site.shortage.length > 0)
+        if (other->state == UNFIT || other->site.needs_bare_copy || other->site.shortage.length > 0)
             continue;
         if (other->state == READY && !plan->options->copies)
             return false;
@@ -93,7 +92,7 @@ bool remote_awaits_others(struct remote *remote, const struct map *remotes, cons
     }
     if (may_come && !plan->options->copies)
         return true;
-    remote->site.takes_part = true;
+    remote->site.needs_bare_copy = true;
     strbuf_fini(&remote->site.shortage);
     return false;
 }
@@ -143,14 +142,6 @@ void remote_take_standby(struct remote *remote, const struct record *record)
     remote->standby = record->number == STANDBY_HOLDS ? STANDBY_HOLDS : STANDBY_UNABLE;
     if (rd_left(&record->body) > 0)
         text_add_rest(&remote->standby_problem, record->body);
-}
-
-size_t remotes_count_unanswered(const struct map *remotes)
-{
-    size_t count = 0;
-    MAP_EACH(const struct remote, remote, remotes)
-        count += remote->site.unanswered_count;
-    return count;
 }
 
 /* ---- the results that workers keep ---- */

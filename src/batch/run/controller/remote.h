@@ -41,14 +41,12 @@ void remote_free(struct remote *remote);
  * (system/folder_mark.h), and will say hello again. */
 bool remote_asks_for_proof(struct remote *remote, const struct plan *plan);
 /* A worker that has declined the folder gets no jobs if another has room for it, and otherwise
- * |takes_part|. Returns true while that is open. Unless the run |is_settled|, hosts may come. */
+ * |needs_bare_copy|. Returns true while that is open. Hosts may come until the run |is_settled|. */
 bool remote_awaits_others(struct remote *remote, const struct map *remotes, const struct plan *plan,
                           bool is_settled);
 /* Sends what the worker lacks: its setup, the files of a new |edition|, or the inventory. */
 void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t edition,
                        struct strbuf *problem);
-/* The inventories to which workers still owe a RECORD_FOLDER. */
-size_t remotes_count_unanswered(const struct map *remotes);
 /* True if another worker is on the compute node of |remote|. A scheduler that grants fewer nodes
  * than were asked for makes workers share them. */
 bool remotes_have_node_of(const struct map *remotes, const struct remote *remote);

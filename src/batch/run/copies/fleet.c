@@ -6,7 +6,6 @@
 #include "publish/host_table.h"
 #include "run/copies/agent.h"
 #include "run/copies/part.h"
-#include "run/files/partial_copy.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 
@@ -154,11 +153,7 @@ static void review_copies(struct fleet *fleet)
         if (copy->is_announced || copy->place.length == 0 || copy->computer)
             continue;
         copy->is_announced = has_new = true;
-        if (copy->has_own_folder && !fleet->copies_everywhere)
-            display_warn(&origin->display, copy->host, OWN_FOLDER_WARNING);
     }
-    if (has_new)
-        partial_copy_describe(&origin->offer.inventory, &gaps);
     if (has_new && offer_holds_home(&origin->offer))
         text_addf(&gaps, "%sthe hidden entries of your home directory are not sent",
                   gaps.length > 0 ? "; " : "");

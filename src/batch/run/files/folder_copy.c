@@ -35,12 +35,9 @@ void folder_copy_take(struct folder_copy *copy, struct scratch *scratch, struct 
     strbuf_fini(&copy->closed);
     map_fini(&copy->missing);
     map_fini(&copy->entries);
-    strbuf_fini(&copy->too_large);
     copy->inventory = inventory;
     copy->scratch = scratch;
     need_memory(inventory_index(&inventory, &copy->entries) == 0);
-    inventory_list_too_large(&inventory, &copy->too_large);
-    need_memory(!copy->too_large.failed);
     copy->edition++;
     kept_links_fini(&copy->kept_links);
     copy->kept_links = (struct kept_links){.mirror = &copy->download.shared.mirror,

@@ -50,7 +50,6 @@ struct folder_copy {
     struct map entries;      /* inventory_index() of it, without the files that have not come */
     struct map missing;      /* the ends of the entries that have not come as they are listed */
     struct map opened;       /* path_key() of the names in each RECORD_OPENED so far */
-    struct strbuf too_large; /* inventory_list_too_large() */
     uint64_t edition;
     bool has_told_partial;
     struct mirror_download download;

@@ -19,7 +19,6 @@
 #include "os/inventory.h"
 #include "os/spawn.h"
 #include "run/options/secrets.h"
-#include "run/util/folder_state.h"
 #include "run/protocol/launch_job.h"
 #include "run/util/folder.h"
 #include "run/util/termseq.h"
@@ -236,13 +235,12 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
         *plan->allowance.cgroup = '\0'; /* it may end with the caller */
     if (folder_list(&plan->folders) < 0)
         return text_fail(error, "no working directory: %s; cd to a folder", strerror(errno));
-    plan->was_copied = folder_state_find(".", FOLDER_STATE_COPIED, (char[PATH_BYTES]){0});
     if (options->tmpdir)
         take_tmpdir(options->tmpdir, error);
     if (options->host_list.warning.length > 0)
         words_add(&plan->warnings, options->host_list.warning.text);
     variables_init(&plan->variables, options, &plan->warnings, error);
-    secrets_prepare(options, plan_wants_copy(plan, false), error);
+    secrets_prepare(options, plan_wants_copy(plan), error);
     plan->began_us = clock_wall_us();
     find_basefiles(plan, error);
     read_only_find(&plan->read_only, &options->read_only,
@@ -286,19 +284,16 @@ static const char *copy_setting(const struct plan *plan)
                                                                                           : given;
 }
 
-bool plan_wants_copy(const struct plan *plan, bool has_own)
+bool plan_wants_copy(const struct plan *plan)
 {
-    const struct options *options = plan->options;
-    return options->copies_folder ||
-           (!options->workdir && options->returns.length == 0 &&
-            (!has_own || options->copies_program) &&
+    return plan->options->copies_folder ||
+           (!plan->options->workdir &&
             settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0);
 }
 
 struct inventory_size plan_limit(const struct plan *plan)
 {
-    return !plan->options->copies_folder && plan_wants_copy(plan, false) ? INVENTORY_LIMIT
-                                                                         : INVENTORY_SMALL;
+    return plan->options->copies_folder ? INVENTORY_SMALL : INVENTORY_LIMIT;
 }
 
 /* Below a named --workdir a relative path means another file than here. */
@@ -420,12 +415,10 @@ bool plan_concerns_folder(const struct plan *plan, const struct site *site)
     const struct options *options = plan->options;
     if (options->copies_folder)
         return !plan_sees_folder(plan, site);
-    if (options->is_nonall || options->basefiles.length + options->transfers.length > 0 ||
-        plan_sees_folder(plan, site))
+    if (options->is_nonall || options->workdir ||
+        options->basefiles.length + options->transfers.length > 0 || plan_sees_folder(plan, site))
         return false;
-    if (options->workdir)
-        return str_equal(options->workdir, ".") && site->hello.folder;
-    return options->returns.length == 0 || !plan_uses_scratch(plan, site);
+    return options->returns.length == 0 || site->hello.folder;
 }
 
 bool plan_uses_scratch(const struct plan *plan, const struct site *site)
@@ -442,14 +435,11 @@ bool plan_uses_scratch(const struct plan *plan, const struct site *site)
     return has_inputs(plan) && !plan_sees_folder(plan, site);
 }
 
-/* The words of a shell command are cut at its operators and quotes. A job may continue a file of
- * --return, so these are left out only of a large folder. */
+/* A job may continue a file of --return, so these are left out only of a large folder. */
 void plan_make_inventory(const struct plan *plan, struct inventory_source source,
                          struct strbuf *inventory)
 {
     const struct options *options = plan->options;
-    const struct template *template = &options->template;
-    struct strbuf words = {0};
     struct map apart = {0};
     for (size_t i = 0; i < plan->apart.count; i++)
         set_add(&apart, plan->apart.entries[i].key);
@@ -457,17 +447,11 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
         set_add(&apart, source.apart->entries[i].key);
     source.folder = plan->folders.text;
     source.home = variable_of(plan, "HOME");
-    source.words = &words;
+    source.words = &(struct strbuf){0};
     source.text_bytes_max = SIZE_MAX;
     source.apart = &apart;
     source.is_for_copy = true;
     source.marks_links = source.has_any_size = options->copies_folder;
-    text_append(&words, &template->words);
-    for (size_t i = 0; template->is_shell && i < words.length; i++)
-        if (strchr(shell_characters, words.text[i]) || strchr("'\"()", words.text[i]))
-            words.text[i] = '\0';
-    for (char **word = options->sources; *word; word++)
-        words_add(&words, *word);
     inventory_make(inventory, &source);
     if (options->copies_folder && options->returns.length > 0 &&
         inventory_exceeds(inventory, INVENTORY_SMALL)) {
@@ -477,7 +461,6 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
     }
     map_fini(&apart);
     need_memory(!inventory->failed);
-    strbuf_fini(&words);
 }
 
 bool plan_is_log(const struct plan *plan, const char *name)
@@ -676,15 +659,8 @@ static void send_named_code(const struct plan *plan, struct site *site)
 
 void plan_send_inventory(struct site *site)
 {
-    if (!site->inventory)
-        return;
-    if (site->has_copy) {
+    if (site->inventory)
         mirror_upload_begin(&site->upload, site->inventory, sender_tail(&site->sender));
-        return;
-    }
-    record_put(sender_tail(&site->sender), RECORD_FOLDER, 0, site->inventory->text,
-               site->inventory->length);
-    site->unanswered_count++;
 }
 
 /* The folder of a detached run may since have got files that its own jobs have added. */

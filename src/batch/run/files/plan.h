@@ -44,7 +44,6 @@ struct plan {
     struct strbuf warnings; /* word list, for the user */
     bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
-    bool was_copied;          /* the folder, by an earlier run: snapshot_note_copied() */
     const char *view;         /* of this process (base/mounted.h), or NULL */
     uint32_t umask;
     struct allowance allowance;
@@ -64,12 +63,10 @@ struct site {
     const struct map *withheld; /* from the job that is being sent: run/files/carry_over.h */
     /* For run/controller/host_folders.h. */
     const struct strbuf *inventory; /* that it is to get; NULL = none */
-    struct strbuf part;             /* a partial inventory for this host alone */
-    struct strbuf shortage;         /* why it has declined the whole one */
-    bool takes_part;                /* no host has room for that */
+    struct strbuf shortage;         /* why it has declined that */
+    bool needs_bare_copy;           /* no other host has room for it either */
     struct mirror_upload upload;
     bool has_setup;
-    unsigned unanswered_count;      /* of the inventories that it got in a RECORD_FOLDER */
     bool has_copy;                  /* its jobs run in a copy of the folder */
     bool is_refused;                /* they must, and it can get none */
     bool is_late;           /* it has come after the first hosts, and has got no inventory yet */
@@ -95,8 +92,8 @@ void plan_list_program(const struct plan *plan, struct strbuf *files);
 /* Writes the body of RECORD_DESCRIBE for one of the PLAN_PROGRAMS, or returns false if each host
  * simply runs its own. */
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
-/* True if the options ask for a copy of the folder on a host that |has_own| folder, or has none. */
-bool plan_wants_copy(const struct plan *plan, bool has_own);
+/* False if the options or PVM_COPY rule out a copy of the folder. */
+bool plan_wants_copy(const struct plan *plan);
 /* The limit for the inventory of a copy. With --copy-folder it only decides about links. */
 struct inventory_size plan_limit(const struct plan *plan);
 /* Lists the run's folder, for run/files/snapshot.h. |source| has that caller's members. */
@@ -104,7 +101,8 @@ void plan_make_inventory(const struct plan *plan, struct inventory_source source
                          struct strbuf *inventory);
 /* True if the run itself writes a file of this name, for --log. */
 bool plan_is_log(const struct plan *plan, const char *name);
-/* False if |site| sees the run's very folder, or if the options say which files its jobs get. */
+/* False if |site| sees the run's very folder, or if the options say where its jobs run, or which
+ * files they get. --return alone says that only for a host that has no folder of this name. */
 bool plan_concerns_folder(const struct plan *plan, const struct site *site);
 /* True if its jobs may write into the run's very folder. */
 bool plan_sees_folder(const struct plan *plan, const struct site *site);

@@ -2,8 +2,8 @@
 /* Cuts the command into names, and compares each with the inventory. */
 #include "run/files/renewal.h"
 
-#include "base/hash.h"
 #include "os/inventory.h"
+#include "run/files/named_files.h"
 #include "run/files/snapshot.h"
 #include "run/storing/placement.h"
 #include "run/util/outward_links.h"
@@ -50,7 +50,6 @@ static void note_disputed(const struct renewal *one, const struct renewal *other
 
 void renewal_take(struct renewal *renewal, struct strbuf inventory)
 {
-    struct strbuf absent = {0};
     struct renewal next = {.inventory = inventory,
                            .disputed = renewal->disputed,
                            .renewed = renewal->renewed,
@@ -58,11 +57,6 @@ void renewal_take(struct renewal *renewal, struct strbuf inventory)
                            .written = renewal->written,
                            .edited = renewal->edited};
     need_memory(inventory_index(&inventory, &next.index) == 0);
-    inventory_list_too_large(&inventory, &absent);
-    need_memory(!absent.failed);
-    WORDS_EACH(name, &absent)
-        set_add(&next.too_large, path_key(name));
-    strbuf_fini(&absent);
     INVENTORY_EACH(entry, &inventory)
         next.may_share |= entry.kind == INVENTORY_OUTSIDE;
     if (renewal->inventory.length > 0) {
@@ -79,7 +73,6 @@ void renewal_fini(struct renewal *renewal)
 {
     strbuf_fini(&renewal->inventory);
     map_fini(&renewal->index);
-    map_fini(&renewal->too_large);
     map_fini(&renewal->disputed);
     map_fini(&renewal->renewed);
     map_fini(&renewal->delivered);
@@ -171,11 +164,6 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
                     (struct file_note){.role = FILE_INPUT, .may_vanish = true});
 }
 
-static bool is_too_large(const struct renewal *renewal, const char *name)
-{
-    return map_get_flags(&renewal->too_large, hash_bytes(HASH_BEGIN, name, strcspn(name, "/")));
-}
-
 static void compare_name(struct search *search, const char *name)
 {
     const struct renewal *renewal = search->renewal;
@@ -184,7 +172,7 @@ static void compare_name(struct search *search, const char *name)
     struct strbuf part = {0};
     struct inventory_entry sent;
     struct stat status;
-    if (!set_add(&search->seen, path_key(name)) || is_too_large(renewal, name) ||
+    if (!set_add(&search->seen, path_key(name)) ||
         inventory_is_outside(&renewal->inventory, &renewal->index, name))
         return;
     const bool was_sent = inventory_find(&renewal->inventory, &renewal->index, name, &sent);
@@ -193,12 +181,16 @@ static void compare_name(struct search *search, const char *name)
             add_gone(search, name);
         return;
     }
-    if (stat(name, &status) == 0 && S_ISDIR(status.st_mode) &&
-        (search->is_common || !has_live_input(plan->options)))
+    const bool is_omitted = !was_sent && inventory_is_bare(&renewal->inventory);
+    const bool is_folder = stat(name, &status) == 0 && S_ISDIR(status.st_mode);
+    if ((search->is_common && (is_folder || is_omitted)) ||
+        (is_folder && !is_omitted && !has_live_input(plan->options)))
         return;
     const bool is_whole = snapshot_list_part(plan, name, &part);
     if (inventory_lacks_patterns(&part))
         text_fail(search->problem, "%s", part.text);
+    else if (is_omitted && (!is_whole || inventory_exceeds(&part, INVENTORY_LIMIT)))
+        text_cut(&part, 0);
     else if (!is_whole)
         text_fail(search->problem, "%s has too many files for a copy; list parts in .pvmignore",
                   name);
@@ -209,23 +201,6 @@ static void compare_name(struct search *search, const char *name)
         if (!file_mode(sent.name) && !(gone && path_lies_in(sent.name, gone)))
             add_gone(search, gone = sent.name);
     strbuf_fini(&part);
-}
-
-/* Writes |word| without its empty parts and dots. False unless it names an entry of the folder. */
-static bool make_plain(const char *word, char name[PATH_BYTES])
-{
-    size_t end = 0;
-    if (*word == '/')
-        return false;
-    for (size_t length; *(word += strspn(word, "/")); word += length) {
-        length = strcspn(word, "/");
-        if (length == 2 && str_has_prefix(word, ".."))
-            return false;
-        if (length > 1 || *word != '.')
-            end += str_format(name + end, PATH_BYTES - end, "%s%.*s", end ? "/" : "", (int)length,
-                              word);
-    }
-    return end > 0;
 }
 
 static bool is_named_code(const struct plan *plan, const char *word)
@@ -268,12 +243,13 @@ static void compare_word(struct search *search, const char *word)
     const struct plan *plan = search->plan;
     const size_t length = strlen(plan->folders.text);
     char name[PATH_BYTES], real[PATH_BYTES];
-    if (!make_plain(word, name) || str_equal(word, strbuf_text(&plan->program)))
+    if (!named_files_in_folder(&plan->folders, word, name) ||
+        str_equal(word, strbuf_text(&plan->program)))
         return;
     const bool is_inside = realpath(name, real) && path_lies_in(real, plan->folders.text);
     if (!is_inside && !is_named_code(plan, name))
         refuse_behind_home(search, name);
-    if (search->is_output)
+    if (search->is_output && !inventory_is_bare(&search->renewal->inventory))
         return;
     if (is_inside && real[length] && !str_equal(real + length + 1, name)) {
         compare_name(search, real + length + 1);

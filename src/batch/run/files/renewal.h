@@ -7,6 +7,7 @@
  * A name that all jobs share, as in `--log all.log`, is renewed only while no job writes that file;
  * else the lines of one job would come back with each later job. A folder is renewed only if its
  * name comes from an input that was read during the run, and without the files that jobs returned.
+ * A bare copy also gets what only this job names, if that is within the limit.
  */
 #ifndef RUN_FILES_RENEWAL_H
 #define RUN_FILES_RENEWAL_H
@@ -23,7 +24,6 @@ struct renewal {
     struct map written;      /* the same for the files that jobs have changed */
     struct strbuf edited;    /* word list: the files that go with every job (run/files/stale.h) */
     bool may_share;          /* a link may lead from the copies to a disk that hosts share */
-    struct map too_large;    /* path_key() of inventory_list_too_large(); these stay here */
 };
 
 /* Takes over |inventory|, which hosts get from now on. */

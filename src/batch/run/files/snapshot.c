@@ -5,10 +5,11 @@
 #include "os/clock.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
+#include "run/files/bare_copy.h"
+#include "run/files/named_files.h"
 #include "run/mirror/hashing.h"
 #include "run/storing/placement.h"
 #include "run/util/first_names.h"
-#include "run/util/folder_state.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
@@ -26,7 +27,6 @@ struct choice {
     struct map results; /* os/inventory.h */
     bool has_returned, takes_recent;
     uint64_t new_bytes_limit; /* only smaller new files are taken */
-    bool may_be_partial;
     bool has_met_new, has_met_edit;
     struct strbuf unfinished; /* word list: the closed files that were left out as such */
 };
@@ -96,8 +96,7 @@ static bool try_listing(struct choice *choice, struct strbuf *inventory)
                                                   .apart = &apart,
                                                   .results = &choice->results,
                                                   .followed = choice->snapshot->followed,
-                                                  .limit = plan_limit(plan),
-                                                  .may_be_partial = choice->may_be_partial},
+                                                  .limit = plan_limit(plan)},
                         inventory);
     map_fini(&apart);
     return !*inventory->text;
@@ -150,11 +149,6 @@ static void choose_files(const struct snapshot *snapshot, struct strbuf *invento
     }
     if (!fits && choice.has_met_new)
         shrink_to_fit(&choice, inventory);
-    if (*inventory->text && snapshot->may_be_partial) {
-        choice.may_be_partial = true;
-        choice.new_bytes_limit = UINT64_MAX;
-        try_listing(&choice, inventory);
-    }
     if (unfinished)
         text_append(unfinished, &choice.unfinished);
     strbuf_fini(&choice.unfinished);
@@ -162,40 +156,71 @@ static void choose_files(const struct snapshot *snapshot, struct strbuf *invento
     map_fini(&choice.results);
 }
 
-/* Jobs may need every entry of such a copy, and a project of that size seldom outgrows the limit
- * by its results. */
-static bool is_binding(const struct plan *plan, const struct strbuf *inventory)
+static struct inventory_source source_of(const struct plan *plan, struct map *apart)
 {
-    return inventory->length > 0 && !inventory_is_partial(inventory) &&
-           (plan->options->copies_folder || !inventory_exceeds(inventory, INVENTORY_SMALL));
+    for (size_t i = 0; i < plan->apart.count; i++)
+        set_add(apart, plan->apart.entries[i].key);
+    set_log_apart(plan->options, apart);
+    return (struct inventory_source){.folder = plan->folders.text,
+                                     .apart = apart,
+                                     .limit = plan_limit(plan),
+                                     .has_any_size = plan->options->copies_folder};
 }
 
-void snapshot_note_copied(const struct plan *plan, const struct strbuf *inventory)
+static void list_names(const struct snapshot *snapshot, struct strbuf *names)
 {
-    if (is_binding(plan, inventory))
-        folder_state_make(plan->folders.text, FOLDER_STATE_COPIED, (char[PATH_BYTES]){0});
+    const struct plan *plan = snapshot->plan;
+    struct strbuf paths = {0};
+    named_files_list(&plan->options->template, NULL, NAMED_ALL, &paths);
+    text_append(&paths, &plan->read_only.names);
+    for (char **word = plan->options->sources; *word; word++)
+        words_add(&paths, *word);
+    if (snapshot->list_job_paths)
+        snapshot->list_job_paths(snapshot, &paths);
+    named_files_choose_inside(&plan->folders, &paths, names);
+    strbuf_fini(&paths);
 }
 
-bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earlier)
+/* With --copy-folder only the home is not sent whole. Whoever asks for that is refused. */
+static bool may_be_bare(const struct options *options)
 {
-    return !plan->options->copies_folder && !plan->was_copied && !is_binding(plan, earlier);
+    return !options->copies_folder ||
+           (options->read_only.length > 0 && !options->has_same_path && !options->launch);
 }
 
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory)
 {
+    struct strbuf names = {0};
+    struct map apart = {0};
     choose_files(snapshot, inventory, NULL);
+    if (!*inventory->text || inventory_lacks_patterns(inventory) ||
+        !may_be_bare(snapshot->plan->options))
+        return;
+    list_names(snapshot, &names);
+    bare_copy_list(source_of(snapshot->plan, &apart), &names, inventory);
+    strbuf_fini(&names);
+    map_fini(&apart);
+}
+
+bool snapshot_may_shrink(const struct plan *plan, const struct strbuf *inventory)
+{
+    return !plan->options->copies_folder && !*strbuf_text(inventory) &&
+           inventory_exceeds(inventory, INVENTORY_SMALL) &&
+           !str_equal(inventory_left_out(inventory), BARE_COPY_NO_ROOM);
+}
+
+void snapshot_shrink(const struct snapshot *snapshot, struct strbuf *inventory)
+{
+    struct strbuf names = {0};
+    list_names(snapshot, &names);
+    bare_copy_choose(inventory, &names, INVENTORY_SMALL, BARE_COPY_NO_ROOM);
+    strbuf_fini(&names);
 }
 
 bool snapshot_list_part(const struct plan *plan, const char *name, struct strbuf *inventory)
 {
     struct map apart = {0};
-    for (size_t i = 0; i < plan->apart.count; i++)
-        set_add(&apart, plan->apart.entries[i].key);
-    set_log_apart(plan->options, &apart);
-    const struct inventory_source source = {.folder = plan->folders.text,
-                                            .apart = &apart,
-                                            .limit = plan_limit(plan),
-                                            .has_any_size = plan->options->copies_folder};
+    const struct inventory_source source = source_of(plan, &apart);
     const bool is_whole = inventory_make_part(inventory, &source, name);
     need_memory(!inventory->failed);
     map_fini(&apart);

@@ -8,15 +8,13 @@
  * No other file that was there when the run began is left out. A new file is left out while a job
  * on this computer may still be writing it. And a folder that has grown above the limit since the
  * run began loses its new files until it fits: first the returned ones, then the largest.
- * Only a folder that is too large even then becomes a partial copy, if the caller allows that.
+ * Only a folder that is too large even then gets a bare copy: run/files/bare_copy.h.
  */
 #ifndef RUN_FILES_SNAPSHOT_H
 #define RUN_FILES_SNAPSHOT_H
 
 #include "run/files/plan.h"
 #include "run/mirror/pair_table.h"
-
-#define SNAPSHOT_NO_ROOM "there is no room for the whole folder"
 
 /* The times count from 1970. */
 struct snapshot {
@@ -28,17 +26,18 @@ struct snapshot {
     const struct map *returned; /* the same for returned files; may be NULL */
     struct strbuf first_names;  /* run/util/first_names.h */
     const struct map *followed; /* os/inventory.h */
-    bool may_be_partial;
+    /* May be NULL. Appends the named_files_list() of jobs that the command line does not show. */
+    void (*list_job_paths)(const struct snapshot *snapshot, struct strbuf *paths);
+    const void *context;
     struct pair_table *stamps; /* may be NULL; for hashing_note_listed() */
 };
 
-/* Jobs have run in a copy with this |inventory|. If that was small and whole, or was asked for by
- * --copy-folder, later runs are refused rather than given a partial copy. */
-void snapshot_note_copied(const struct plan *plan, const struct strbuf *inventory);
-/* False if that rule forbids a partial copy. The run has had the |earlier| inventory, or none. */
-bool snapshot_may_be_partial(const struct plan *plan, const struct strbuf *earlier);
 /* Lists the folder anew into |inventory| (os/inventory.h), for run/mirror/hashing.h. */
 void snapshot_make(const struct snapshot *snapshot, struct strbuf *inventory);
+/* True if a host without room for |inventory| may get a smaller one instead. */
+bool snapshot_may_shrink(const struct plan *plan, const struct strbuf *inventory);
+/* Makes it that one, which is bare. */
+void snapshot_shrink(const struct snapshot *snapshot, struct strbuf *inventory);
 /* Lists a part of the folder as it is, by inventory_make_part(). The |name| "" is all of it. */
 bool snapshot_list_part(const struct plan *plan, const char *name, struct strbuf *inventory);
 /* Appends the files that snapshot_make() would leave out although nobody has them open, to the

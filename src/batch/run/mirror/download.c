@@ -158,7 +158,7 @@ static void begin_fetching(struct mirror_download *download, struct strbuf *batc
         bytes += needed_bytes(shared, &file->entry);
     if (!download->has_inventory || !make_room(download, bytes))
         return;
-    if (!inventory_is_partial(&download->inventory))
+    if (!inventory_is_bare(&download->inventory))
         mirror_keep_coming(&shared->mirror);
     if (bytes > INVENTORY_SMALL.bytes)
         announce_new(download, batch);
@@ -273,7 +273,7 @@ static void end_round(struct mirror_download *download, struct strbuf *batch)
         read_inventory(download, batch);
     } else {
         /* Pruning gets the transfer's time too, so it keeps up with the new versions. */
-        mirror_commit(&download->shared.mirror, inventory_is_partial(&download->inventory),
+        mirror_commit(&download->shared.mirror, inventory_is_bare(&download->inventory),
                       now_us() + US_PER_S + (now_us() - download->begun_us));
         send_message(download, (struct mirror_message){.kind = MIRROR_DONE}, batch);
         download->state = DOWNLOAD_DONE;

@@ -200,7 +200,7 @@ void hashing_end(struct hashing *hashing)
     char state[PATH_BYTES], path[PATH_BYTES];
     if (hashing->has_news && folder_state_make(hashing->folder, FOLDER_STATE_DIGESTS, state)) {
         if (hashing->entry.end < hashing->inventory->length ||
-            inventory_is_partial(hashing->inventory) || inventory_has_bare_link(hashing->inventory))
+            inventory_is_bare(hashing->inventory) || inventory_has_bare_link(hashing->inventory))
             pair_table_load(&hashing->present, table_in(state, path));
         pair_table_save(&hashing->present, table_in(state, path));
     }

@@ -411,13 +411,13 @@ void mirror_keep_coming(const struct mirror *mirror)
     pair_table_save(&mirror->pinned, path_format(path, "%s" PINS PIN_COMING, mirror->path));
 }
 
-void mirror_commit(struct mirror *mirror, bool is_partial, uint64_t until_us)
+void mirror_commit(struct mirror *mirror, bool is_bare, uint64_t until_us)
 {
     char path[PATH_BYTES];
-    if (!is_partial)
+    if (!is_bare)
         unlink(path_format(path, "%s" PINS PIN_COMING, mirror->path));
     unlink(path_format(path, "%s" PINS PIN_PARTIAL, mirror->path));
-    path_format(path, "%s" PINS "%s", mirror->path, is_partial ? PIN_PARTIAL : PIN_WHOLE);
+    path_format(path, "%s" PINS "%s", mirror->path, is_bare ? PIN_PARTIAL : PIN_WHOLE);
     pair_table_save(&mirror->pinned, path);
     file_remove_tree(path_format(path, "%s" RETURNED, mirror->path));
     record_growth(mirror, 0);

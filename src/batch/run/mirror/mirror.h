@@ -81,10 +81,10 @@ int mirror_make_room(struct mirror *mirror, uint64_t bytes, struct strbuf *probl
 /* Keeps all that comes of the pinned versions until a whole inventory is committed, so that a
  * broken transfer can go on after other runs. */
 void mirror_keep_coming(const struct mirror *mirror);
-/* Keeps the pinned versions for the next run, and prunes. After an inventory that |is_partial|,
+/* Keeps the pinned versions for the next run, and prunes. After an inventory that |is_bare|,
  * those of the last whole inventory stay too. Pruning ends at about |until_us|, since to remove
  * many files takes minutes on some disks; the next commit goes on. */
-void mirror_commit(struct mirror *mirror, bool is_partial, uint64_t until_us);
+void mirror_commit(struct mirror *mirror, bool is_bare, uint64_t until_us);
 /* Removes the versions in the folder |mirror| that no pin names. Any process may call it. */
 void mirror_prune(const char *mirror);
 

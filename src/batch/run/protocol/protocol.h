@@ -121,7 +121,7 @@ enum record_type {
     RECORD_LIMITS,     /* -; struct worker_limits. The first comes before the setup. */
     /* Worker to controller. */
     RECORD_SLOTS, /* that other runs leave it; whether it has forgotten the demand (1) */
-    /* To a worker in a directory of its own: -; an inventory. Its answer: -; the differences. */
+    /* At the end of STREAM_CHANGES: -; an inventory (run/files/in_place.h). */
     RECORD_FOLDER,
     /* Worker to controller, before RECORD_READY. */
     RECORD_ROOM, /* the number of copies that fit; a byte if it waits for a new inventory */
@@ -145,7 +145,7 @@ enum record_type {
     RECORD_READ_ONLY,
     /* Worker to controller, before RECORD_ROOM: the key of a disk that it shares with others. */
     RECORD_DISK,
-    /* Both ways, in place of RECORD_FOLDER for a copy: run/mirror/messages.h. */
+    /* Both ways, for the copy of the folder: run/mirror/messages.h. */
     RECORD_MIRROR,
     /* To a worker, after the setup, unless the options of its host do not hold for the run: -; a
      * word list of the load= and memfree= with which the run names the host, each perhaps empty. */

@@ -8,7 +8,6 @@
 #include "os/spawn.h"
 #include "os/spill.h"
 #include "run/files/in_place.h"
-#include "run/files/partial_copy.h"
 #include "run/protocol/launch_job.h"
 #include "run/launch/launch_tree.h"
 #include "run/util/same_path.h"
@@ -225,8 +224,6 @@ static bool prepare_job(struct slot *slot)
     }
     way_out_check_values(place, &slot->job.values);
     collection_begin(collection);
-    partial_copy_check_inputs(&place->copy, &slot->job, strbuf_text(&collection->folder),
-                              &place->problem);
     remains_take(collection, &place->standby);
     job_folder_offer(&slot->folder, place, collection);
     slot->started_us = now_us(); /* restoring a large file is no part of --timeout */
@@ -495,8 +492,6 @@ static void gather_files(struct slot *slot)
     if (!slot->result.is_cut) /* the worker would not hear that they are stored */
         collection_keep(&slot->collection, &slot->outbox->batch);
     way_out_check_host(slot->place, &error);
-    partial_copy_check_command(&slot->place->copy, &slot->place->setup.template, &slot->job,
-                               strbuf_text(&slot->collection.folder), &error);
     take_file_error(slot, &error);
     collection_warn(&slot->collection, result_is_success(&slot->result),
                     &slot->outbox->told_of_files, &slot->outbox->batch);

@@ -354,7 +354,6 @@ static void take_record(struct worker *worker, const struct record *record)
                    rd_left(&record->body));
         take_programs(worker);
         break;
-    case RECORD_FOLDER:
     case RECORD_MIRROR:
         workplace_take_folder(place, record);
         break;

@@ -251,26 +251,13 @@ void workplace_prepare(struct workplace *place)
         revalidate_program(setup->program.text, place->search);
 }
 
-static void compare_folder(struct workplace *place, const struct record *record)
-{
-    struct strbuf inventory = record_text(record), answer = {0};
-    inventory_compare(&inventory, ".", &answer);
-    if (access(strbuf_text(&place->folders), F_OK) < 0)
-        text_addf(&answer, "; the folder has another path there, so %s leads nowhere",
-                  strbuf_text(&place->folders));
-    record_put(place->batch, RECORD_FOLDER, 0, answer.text, answer.length);
-    strbuf_fini(&inventory);
-    strbuf_fini(&answer);
-}
-
 void workplace_take_folder(struct workplace *place, const struct record *record)
 {
-    place->awaits_check = place->setup.uses_scratch;
+    if (!place->setup.uses_scratch)
+        return;
+    place->awaits_check = true;
     place->copy.folders = &place->folders;
-    if (place->setup.uses_scratch)
-        intake_take(&place->copy, &place->scratch, record, place->batch);
-    else
-        compare_folder(place, record);
+    intake_take(&place->copy, &place->scratch, record, place->batch);
 }
 
 int workplace_admit(struct workplace *place, const struct binding *job,

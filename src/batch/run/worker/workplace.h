@@ -72,7 +72,7 @@ struct workplace {
 struct hello workplace_probe(struct workplace *place, const struct record *probe);
 /* Acts on |setup|, which the caller has filled. */
 void workplace_prepare(struct workplace *place);
-/* Takes a RECORD_FOLDER or a RECORD_MIRROR. */
+/* Takes a RECORD_MIRROR. */
 void workplace_take_folder(struct workplace *place, const struct record *record);
 /* Looks at the copy, for the program, and at the time left. If files have changed on their way and
  * it |may_ask| for them again, no job starts until the next check. */

@@ -59,7 +59,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     wr_u8(body, plan->is_nested);
     journal_put_string(body, plan->folder_mark);
     wr_u8(body, true); /* this release packs the folder */
-    wr_u8(body, plan->was_copied);
+    wr_u8(body, false); /* unused */
     put_text(body, &plan->read_only.names);
     wr_u64(body, plan->basefile_bytes);
     strbuf_fini(&words);
@@ -108,7 +108,8 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     if (rd_left(&in) > 0)
         journal_read_string(&in, plan->folder_mark, sizeof(plan->folder_mark));
     plan->is_of_older_release = rd_left(&in) == 0 || !rd_u8(&in);
-    plan->was_copied = rd_left(&in) > 0 && rd_u8(&in);
+    if (rd_left(&in) > 0)
+        rd_u8(&in);
     if (rd_left(&in) > 0) {
         read_only_take(&plan->read_only, journal_read_text(&in));
         plan->basefile_bytes = rd_u64(&in);

@@ -3,11 +3,13 @@
 #include "runs/journal/stage.h"
 
 #include "base/hash.h"
+#include "run/files/named_files.h"
 #include "run/mirror/hashing.h"
 #include "run/mirror/mirror.h"
 #include "run/storing/file_receiver.h"
 #include "run/util/first_names.h"
 #include "run/util/tree.h"
+#include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"
 #include "system/descriptors.h"
 
@@ -279,9 +281,8 @@ static bool send_listed(struct packing *packing, const struct snapshot *snapshot
     hand_over(packing);
     const enum push_answer answer = pusher->push(pusher->context, inventory, followed, &refusal);
     const bool is_large = inventory_exceeds(inventory, INVENTORY_SMALL);
-    if (answer == PUSH_REFUSED && is_large && snapshot->may_be_partial) {
-        inventory_shrink(inventory, INVENTORY_SMALL, SNAPSHOT_NO_ROOM);
-        need_memory(!inventory->failed);
+    if (answer == PUSH_REFUSED && snapshot_may_shrink(snapshot->plan, inventory)) {
+        snapshot_shrink(snapshot, inventory);
         is_settled = send_listed(packing, snapshot, inventory, followed);
     } else if (answer == PUSH_REFUSED && (is_large || snapshot->plan->options->copies_folder)) {
         text_cut(inventory, 0);
@@ -317,6 +318,20 @@ static void pack_files(struct packing *packing, struct snapshot snapshot, struct
     map_fini(&followed);
 }
 
+static void list_job_paths(const struct snapshot *snapshot, struct strbuf *paths)
+{
+    const struct packing *packing = snapshot->context;
+    if (packing->added_paths)
+        text_append(paths, packing->added_paths);
+    for (uint64_t number = 1; number <= packing->catalog->count; number++) {
+        if (catalog_job(packing->catalog, number)->state == CATALOG_SUCCEEDED)
+            continue;
+        struct binding job = outcome_binding(packing->catalog, number, 0);
+        named_files_list(&snapshot->plan->options->template, &job, NAMED_ALL, paths);
+        strbuf_fini(&job.values);
+    }
+}
+
 static void pack_snapshot(struct packing *packing, const struct locator *locator,
                           struct snapshot snapshot, struct strbuf *inventory)
 {
@@ -327,26 +342,21 @@ static void pack_snapshot(struct packing *packing, const struct locator *locator
     read_file(registry_path(locator, "names", "", path), &snapshot.first_names);
     need_memory(inventory_index(&old, &sent) == 0);
     snapshot.sent = &sent;
-    snapshot.may_be_partial = snapshot_may_be_partial(snapshot.plan, &old);
+    snapshot.list_job_paths = list_job_paths;
+    snapshot.context = packing;
     snapshot.takes_recent |= packing->catalog->predecessors.count == 0 &&
                              file_mode(registry_path(locator, "launched", "", path));
     if (access(packing->folder, R_OK) < 0)
         text_addf(inventory, "it cannot be read: %s%c", strerror(errno), 0);
     else
         pack_files(packing, snapshot, inventory);
-    const char *left_out = inventory_left_out(inventory);
     const bool is_sent = packing->error->length == 0 && !*strbuf_text(inventory);
     if (is_sent)
         file_replace(registry_path(locator, "inventory", "", path), inventory->text,
                      inventory->length, 0);
-    if (is_sent && plan_wants_copy(snapshot.plan, false))
-        snapshot_note_copied(snapshot.plan, inventory);
     if (old.length > 0 && *strbuf_text(inventory))
         text_fail(packing->error, "the jobs need a copy of %s, but %s", packing->folder,
                   inventory->text);
-    else if (packing->tells && *left_out && !str_equal(left_out, inventory_left_out(&old)))
-        fprintf(stderr, "pvm run: for the jobs that start now, the copy of this folder lacks %s\n",
-                left_out);
     map_fini(&sent);
     strbuf_fini(&old);
     strbuf_fini(&snapshot.first_names);

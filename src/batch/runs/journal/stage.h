@@ -37,6 +37,8 @@ struct packing {
     const struct catalog *catalog; /* with the stamps of earlier commands */
     bool tells;           /* name each file that goes, not only those that were sent before */
     struct pusher pusher; /* for stage_pack_folder() */
+    /* May be NULL. The named_files_list() of the jobs that are being added. */
+    struct strbuf *added_paths;
     struct wr records;
     struct map seen;
     struct map first_names; /* for inode_first_name() */

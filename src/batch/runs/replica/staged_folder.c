@@ -181,10 +181,6 @@ enum push_answer staged_folder_take(struct staged_folder *folder, const struct r
     need_memory(map_put(&folder->pushes, push->next_number, push) == 0);
     for (struct record record; record_next(&records, &record);)
         mirror_download_take(&push->download, &record, body);
-    if (folder->is_only_compared && push->download.offer.total > INVENTORY_SMALL.bytes) {
-        drop_push(folder, push);
-        return PUSH_DONE;
-    }
     mirror_download_advance(&push->download, body);
     return judge_push(folder, push, body);
 }

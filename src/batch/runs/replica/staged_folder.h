@@ -18,7 +18,6 @@ struct staged_folder {
     /* Set by the caller. */
     const char *project, *root, *host;
     const struct catalog *catalog;
-    bool is_only_compared; /* no host needs a copy, so a large push can wait until one does */
 
     struct mirror_download held; /* pins the files of the inventory, if that |is_mirrored| */
     bool is_mirrored;

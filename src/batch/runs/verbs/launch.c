@@ -14,6 +14,7 @@
 #include "os/clock.h"
 #include "os/signals.h"
 #include "publish/host_table.h"
+#include "run/files/named_files.h"
 #include "run/mirror/progress.h"
 #include "run/protocol/display.h"
 #include "run/controller/run_status.h"
@@ -461,6 +462,8 @@ uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct pac
             continue;
         }
         plan_list_files(plan, &job, &files);
+        if (packing->added_paths)
+            named_files_list(&plan->options->template, &job, NAMED_ALL, packing->added_paths);
         journal_put_text(&body, job.values.text, job.values.length);
         strbuf_fini(&job.values);
         if (body.length >= JOBS_BYTES) {

@@ -128,7 +128,8 @@ int resend_changed(const struct resend *resend)
                               .context = &sending,
                               .error = resend->error,
                               .catalog = resend->catalog,
-                              .tells = true};
+                              .tells = true,
+                              .added_paths = resend->added_paths};
     struct strbuf common = {0}, inputs = {0};
     const int former = enter_folder(resend);
     spec_list_common_files(&resend->spec->plan, &common);

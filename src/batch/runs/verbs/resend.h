@@ -16,6 +16,7 @@ struct resend {
     bool is_forced;      /* as for launch_again() */
     bool retries;        /* failed jobs will run too */
     const bool *retried; /* by job: which of them; NULL = all */
+    struct strbuf *added_paths; /* as in struct packing */
 };
 
 /* Sends the changed files of the jobs that will run, and says so. It starts a controller if that is

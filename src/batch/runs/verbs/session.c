@@ -68,5 +68,6 @@ struct resend session_resend(struct session *session)
     return (struct resend){.client = &session->client,
                            .catalog = &session->replay.catalog,
                            .spec = &session->spec,
-                           .error = session->error};
+                           .error = session->error,
+                           .added_paths = &session->added_paths};
 }

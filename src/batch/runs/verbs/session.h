@@ -17,6 +17,7 @@ struct session {
     struct restart restart;
     struct spec spec;
     char **words; /* behind the verb and its flag */
+    struct strbuf added_paths; /* of add: as in struct packing */
     bool has_flag, has_renewed;
     bool is_order; /* the verb changes the run */
     uint64_t job;  /* of follow; 0 = none is named */

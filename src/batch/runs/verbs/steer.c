@@ -309,7 +309,8 @@ void steer_add(struct session *session)
                               .take = append_jobs,
                               .context = session,
                               .error = error,
-                              .catalog = &session->replay.catalog};
+                              .catalog = &session->replay.catalog,
+                              .added_paths = &session->added_paths};
     options->sources = words_array(&words);
     options->template.names = (struct strbuf){0};
     strbuf_fini(&options->arg_files);
@@ -331,6 +332,7 @@ void steer_add(struct session *session)
     }
     feed_close(&feed);
     mem_free((void *)options->sources);
+    strbuf_fini(&session->added_paths);
     strbuf_fini(&names);
     strbuf_fini(&words);
 }
