@@ -235,7 +235,7 @@ enum program_verdict program_decide(const struct program *program, enum program_
         return PROGRAM_RUN_OWN;
     if (match == PROGRAM_LACKS_LIBRARY) /* without a copy, the loader finds it or complains */
         return copy == PROGRAM_RUN_COPY ? copy : PROGRAM_RUN_OWN;
-    return copy == PROGRAM_RUN_COPY && program->copy == PROGRAM_COPY_ALWAYS
+    return copy != PROGRAM_FORBIDDEN && program->copy == PROGRAM_COPY_ALWAYS
                ? copy
                : PROGRAM_RUN_OWN_AND_WARN;
 }

@@ -114,7 +114,7 @@ enum program_verdict {
     PROGRAM_RUN_OWN,
     PROGRAM_RUN_OWN_AND_WARN,
     PROGRAM_RUN_COPY,
-    /* Nothing can run, because the host lacks the program and */
+    /* Nothing can run, because the host lacks the program, or that build of it, and */
     PROGRAM_NOT_USERS,
     PROGRAM_FOREIGN,
     PROGRAM_FORBIDDEN,

@@ -455,7 +455,8 @@ static void provide_code(struct request *request, const struct named_code *code)
 {
     struct workplace *place = request->place;
     const struct pvmi_program *answer = &request->answer;
-    const bool is_wanted = request->described.copy == PROGRAM_COPY_ALWAYS;
+    const bool is_wanted = request->described.copy == PROGRAM_COPY_ALWAYS &&
+                           workplace_variable(place, "PVM_COPY="); /* not just by default */
     const bool is_binary = *request->described.kind;
     const bool keeps_name = is_in_scratch(place, code->name);
     const bool may_travel = keeps_name || is_wanted || code->use == CODE_RUN;

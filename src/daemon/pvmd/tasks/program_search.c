@@ -424,7 +424,9 @@ static void refuse_program(const struct program_question *question, const struct
         refuse_file(question, result->of_other, answer);
         return;
     }
-    if (program && (question->query.is_for_task || question->script || !*result->error))
+    if (program && result->match == PROGRAM_DIFFERS)
+        strbuf_addf(text, "it has another build of %s", program->files[0].name);
+    else if (program && (question->query.is_for_task || question->script || !*result->error))
         strbuf_addf(text, "there is no program %s", program->files[0].name);
     else
         strbuf_addf(text, "%s", result->error);
@@ -435,6 +437,8 @@ static void refuse_program(const struct program_question *question, const struct
         strbuf_addf(text, "; yours is not sent, because of PVM_COPY=0");
     else if (verdict == PROGRAM_TOO_LARGE)
         strbuf_addf(text, "; yours is not sent, because with its libraries it exceeds 1 GiB");
+    if (program && result->match == PROGRAM_DIFFERS)
+        strbuf_addf(text, "; copy yours there, or accept that build with PVM_COPY=on");
 }
 
 /* A program in a copy of the user's folder was built on another host, like one in the cache, so its
@@ -485,7 +489,7 @@ static void provide_described(const struct program_question *question, struct pr
         warn_of_difference(&result,
                            program_decide(program, PROGRAM_ABSENT, question->kind, may_copy) ==
                                    PROGRAM_RUN_COPY
-                               ? "to run yours, remove it there, or use --copy or PVM_COPY=always"
+                               ? "to run yours, unset PVM_COPY"
                                : "to run yours, copy it there",
                            answer);
     if (verdict == PROGRAM_RUN_COPY)

@@ -277,11 +277,16 @@ static const char *keep_if_given(struct job *job, const char *text)
     return *text ? keep_text(job, text) : NULL;
 }
 
-/* A task in a copy of the user's folder never runs a build from the host's own folder. */
+/* A description has the choice of its origin, which the default here must not overrule. A task in a
+ * copy of the user's folder never runs a build from the host's own folder. */
 static enum program_copy choose_copy(const struct program_query *query)
 {
     const char *folder = environment_value(query->environment, FOLDER_VARIABLE "=");
-    const enum program_copy wanted = copy_wanted(query->environment);
+    const bool is_chosen = environment_value(query->environment, "PVM_COPY=") ||
+                           settings_text(SETTING_PVM_COPY);
+    const enum program_copy wanted = is_chosen || query->description.length == 0
+                                         ? copy_wanted(query->environment)
+                                         : PROGRAM_COPY_ON;
     struct program program;
     const bool is_of_folder = folder &&
                               program_read(&program, query->description.data,
