@@ -7,14 +7,17 @@
 #include "system/rand.h"
 #include "system/self.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #define PROOF_NAME ".pvm-run.%016" PRIx64 /* no copy of a folder has such files */
+
+enum { LEVELS_MAX = 32 };
 
 void folder_mark(const char *folder, char mark[FOLDER_MARK_BYTES])
 {
@@ -43,23 +46,52 @@ bool folder_mark_needs_proof(const char *mark)
     return colon && !colon[1];
 }
 
-uint64_t folder_proof_make(const char *folder, char *path, size_t size)
+static const char *locate(const char *folder, const char *way, char path[PATH_MAX])
 {
-    const uint64_t number = rand_u64() | 1;
-    str_format(path, size, "%s/" PROOF_NAME, folder, number);
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-    if (fd < 0)
-        return 0;
-    close(fd);
-    return number;
+    str_format(path, PATH_MAX, "%s/%s", *way == '/' ? "" : folder, way);
+    return path;
 }
 
-bool folder_lacks_proof(uint64_t number)
+static bool is_on_disk_of(const char *folder, const char *way)
 {
-    char name[64];
-    str_format(name, sizeof(name), PROOF_NAME, number);
-    const int fd = open(name, O_RDONLY | O_CLOEXEC);
+    struct stat start, end;
+    return stat(folder, &start) == 0 && stat(locate(folder, way, (char[PATH_MAX]){0}), &end) == 0 &&
+           start.st_dev == end.st_dev;
+}
+
+static bool make_proof_in(const char *folder, const char *way, char proof[FOLDER_PROOF_BYTES])
+{
+    str_format(proof, FOLDER_PROOF_BYTES, "%s" PROOF_NAME, way, rand_u64());
+    const int fd = open(locate(folder, proof, (char[PATH_MAX]){0}),
+                        O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
     if (fd >= 0)
         close(fd);
-    return fd < 0 && errno == ENOENT;
+    return fd >= 0;
+}
+
+bool folder_proof_make(const char *folder, char proof[FOLDER_PROOF_BYTES])
+{
+    char way[FOLDER_PROOF_BYTES] = "";
+    const char *home = getenv("HOME");
+    for (size_t level = 0; level < LEVELS_MAX && is_on_disk_of(folder, way); level++) {
+        if (make_proof_in(folder, way, proof))
+            return true;
+        str_copy(way + strlen(way), sizeof(way) - strlen(way), "../");
+    }
+    str_format(way, sizeof(way), "%s/", home ? home : "");
+    if (home && is_on_disk_of(folder, way) && make_proof_in(folder, way, proof))
+        return true;
+    *proof = '\0';
+    return false;
+}
+
+bool folder_has_proof(const char *folder, const char *proof)
+{
+    return *proof && is_on_disk_of(folder, proof);
+}
+
+void folder_proof_remove(const char *folder, const char *proof)
+{
+    if (*proof)
+        unlink(locate(folder, proof, (char[PATH_MAX]){0}));
 }

@@ -2,22 +2,23 @@
 /* Asks where workers are, and which results they keep. */
 #include "run/controller/remote.h"
 
+#include "base/each.h"
 #include "base/mem.h"
+#include "durable/locator.h"
 #include "run/protocol/launch_job.h"
 #include "wire/tid.h"
 
-#include <unistd.h>
-
-static void remove_proof(struct remote *remote)
+static void remove_proofs(struct remote *remote)
 {
-    if (remote->proof.length > 0)
-        unlink(remote->proof.text);
-    strbuf_fini(&remote->proof);
+    ARRAY_EACH(proof, remote->proofs, ARRAY_LEN(remote->proofs)) {
+        folder_proof_remove(proof->folder, proof->way);
+        *proof->way = '\0';
+    }
 }
 
 void remote_free(struct remote *remote)
 {
-    remove_proof(remote);
+    remove_proofs(remote);
     sender_fini(&remote->site.sender);
     mirror_upload_end(&remote->site.upload);
     strbuf_fini(&remote->site.remark);
@@ -55,24 +56,42 @@ size_t remotes_count_hosts(const struct map *remotes)
     return count;
 }
 
-/* The controller of a detached run may leave the user's computer at any moment, so its launcher
- * asks instead. */
-bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
+/* The controller of a detached run may have moved to a host with other files at the user's paths.
+ * It has hers if a worker beside it has proved that. */
+static bool can_prove(const struct map *remotes, const struct plan *plan,
+                      bool (*shares)(const struct plan *plan, const struct site *site))
 {
-    struct site *site = &remote->site;
-    char path[PATH_BYTES];
-    const bool has_answered = remote->proof.length > 0;
-    const bool is_doubtful = plan_sees_folder(plan, site) && site->hello.folder != plan->folder &&
-                             (folder_mark_needs_proof(plan->folder_mark) ||
-                              folder_mark_needs_proof(site->hello.folder_mark));
-    remove_proof(remote);
-    if (has_answered || !is_doubtful || plan->options->locator)
+    const struct locator *locator = plan->options->locator;
+    if (!locator || str_equal(locator->holders[0], locator->origin))
+        return true;
+    const uint64_t computer = computer_identity();
+    MAP_EACH(const struct remote, other, remotes)
+        if (other->site.hello.computer == computer && !other->owes_proof &&
+            shares(plan, &other->site))
+            return true;
+    return computer == plan->computer;
+}
+
+bool remote_asks_for_proof(struct remote *remote, const struct map *remotes,
+                           const struct plan *plan)
+{
+    struct proof *of_folder = &remote->proofs[0], *of_home = &remote->proofs[1];
+    struct strbuf ways = {0};
+    const unsigned doubts = remote->owes_proof ? 0 : plan_doubts(plan, &remote->site);
+    remove_proofs(remote);
+    remote->owes_proof = doubts != 0;
+    if (!doubts)
         return false;
-    const uint64_t number = folder_proof_make(plan->folders.text, path, sizeof(path));
-    if (!number)
-        return false;
-    text_addf(&remote->proof, "%s", path);
-    record_put(&site->sender.batch, RECORD_PROBE, number, plan->folders.text, plan->folders.length);
+    of_folder->folder = plan->folders.text;
+    of_home->folder = plan_home(plan);
+    if (doubts & DOUBTS_FOLDER && can_prove(remotes, plan, plan_sees_folder))
+        folder_proof_make(of_folder->folder, of_folder->way);
+    if (doubts & DOUBTS_HOME && can_prove(remotes, plan, plan_shares_home))
+        folder_proof_make(of_home->folder, of_home->way);
+    words_add(&ways, of_folder->way);
+    words_add(&ways, of_home->way);
+    record_put(&remote->site.sender.batch, RECORD_PROOF, doubts, ways.text, ways.length);
+    strbuf_fini(&ways);
     return true;
 }
 

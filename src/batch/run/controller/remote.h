@@ -10,6 +10,12 @@
 #include "run/protocol/display.h"
 #include "run/protocol/job.h"
 
+/* A file that a worker is looking for: system/folder_mark.h. */
+struct proof {
+    const char *folder;
+    char way[FOLDER_PROOF_BYTES];
+};
+
 struct remote {
     uint64_t id;
     enum { PREPARING, READY, STANDING_BY, UNFIT } state;
@@ -20,7 +26,8 @@ struct remote {
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
     struct strbuf kept_folder;  /* of RECORD_KEPT */
-    struct strbuf proof;        /* the path of the file that it is looking for */
+    struct proof proofs[2];     /* for the folder and for the home */
+    bool owes_proof;
     size_t kept_count;          /* of the jobs whose files are there */
     bool awaits_setup;          /* or, once it is ready, the inventory and the remark */
     bool sends_changes;         /* by the last RECORD_CHANGES */
@@ -37,9 +44,10 @@ struct remote {
 };
 
 void remote_free(struct remote *remote);
-/* After each hello. Returns true if the worker has to show first that it shares the folder
- * (system/folder_mark.h), and will say hello again. */
-bool remote_asks_for_proof(struct remote *remote, const struct plan *plan);
+/* After each hello. Returns true if the worker has to show first that it shares the folder or
+ * the home, and will say hello again. */
+bool remote_asks_for_proof(struct remote *remote, const struct map *remotes,
+                           const struct plan *plan);
 /* A worker that has declined the folder gets no jobs if another has room for it, and otherwise
  * |needs_bare_copy|. Returns true while that is open. Hosts may come until the run |is_settled|. */
 bool remote_awaits_others(struct remote *remote, const struct map *remotes, const struct plan *plan,

@@ -134,9 +134,7 @@ static void set_apart(const struct plan *plan, const char *name, struct map *key
     strbuf_fini(&paths);
 }
 
-/* Adds what the |patterns| name, for each input that follows a :::. */
-static void set_named_apart(const struct plan *plan, const struct strbuf *patterns,
-                            struct map *keys)
+void plan_set_apart(const struct plan *plan, const struct strbuf *patterns, struct map *keys)
 {
     const struct options *options = plan->options;
     struct binding job = {0};
@@ -167,7 +165,7 @@ void plan_find_apart(struct plan *plan)
         return;
     WORDS_EACH(path, &plan->basefiles)
         set_apart(plan, path, &plan->apart);
-    set_named_apart(plan, &plan->options->transfers, &plan->apart);
+    plan_set_apart(plan, &plan->options->transfers, &plan->apart);
 }
 
 static bool has_inputs(const struct plan *plan)
@@ -225,6 +223,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     *plan = (struct plan){
         .options = options, .computer = computer_identity(), .folder = folder_identity()};
     folder_mark(".", plan->folder_mark);
+    folder_mark(plan_home(plan), plan->home_mark);
     plan->view = getenv(MOUNTED_VARIABLE);
     plan->run = rand_u64();
     plan->is_nested = settings_text(SETTING_PVM_WORKER) != NULL;
@@ -275,6 +274,12 @@ static const char *variable_of(const struct plan *plan, const char *name)
             if (str_has_prefix(variable, name) && variable[strlen(name)] == '=')
                 return variable + strlen(name) + 1;
     return getenv(name);
+}
+
+const char *plan_home(const struct plan *plan)
+{
+    const char *home = variable_of(plan, "HOME");
+    return home ? home : "";
 }
 
 static const char *copy_setting(const struct plan *plan)
@@ -400,14 +405,48 @@ static bool shares_folder(const struct plan *plan, const struct site *site)
     return site->hello.folder == plan->folder && (!workdir || str_equal(workdir, "."));
 }
 
-/* Also through a file server. The marks of the user's own computer change when that boots again. */
+/* The marks of the user's own computer change when that boots again. */
+static bool is_users_host(const struct site *site)
+{
+    return site->is_own && !site->hello.node;
+}
+
+static bool marks_match(const char *ours, const char *theirs)
+{
+    return *ours && *theirs && !folder_marks_differ(ours, theirs);
+}
+
+static bool is_folder_certain(const struct plan *plan, const struct site *site)
+{
+    return site->hello.folder == plan->folder || (is_users_host(site) && !plan->view);
+}
+
 bool plan_sees_folder(const struct plan *plan, const struct site *site)
 {
-    return site->hello.folder &&
-           (site->hello.folder == plan->folder ||
-            (site->is_own && !site->hello.node && !plan->view) ||
-            (*site->hello.folder_mark &&
-             !folder_marks_differ(plan->folder_mark, site->hello.folder_mark)));
+    return site->hello.folder && (is_folder_certain(plan, site) ||
+                                  marks_match(plan->folder_mark, site->hello.folder_mark));
+}
+
+bool plan_shares_home(const struct plan *plan, const struct site *site)
+{
+    return is_users_host(site) || marks_match(plan->home_mark, site->hello.home_mark);
+}
+
+static bool needs_proof(const char *ours, const char *theirs)
+{
+    return marks_match(ours, theirs) &&
+           (folder_mark_needs_proof(ours) || folder_mark_needs_proof(theirs));
+}
+
+unsigned plan_doubts(const struct plan *plan, const struct site *site)
+{
+    unsigned doubts = 0;
+    if (!is_folder_certain(plan, site) && needs_proof(plan->folder_mark, site->hello.folder_mark))
+        doubts |= DOUBTS_FOLDER;
+    if (!is_users_host(site) && !is_here(plan, site) &&
+        needs_proof(plan->home_mark, site->hello.home_mark))
+        doubts |= DOUBTS_HOME;
+    return doubts;
 }
 
 bool plan_concerns_folder(const struct plan *plan, const struct site *site)
@@ -433,34 +472,6 @@ bool plan_uses_scratch(const struct plan *plan, const struct site *site)
     if (options->basefiles.length + options->transfers.length > 0)
         return !shares_folder(plan, site);
     return has_inputs(plan) && !plan_sees_folder(plan, site);
-}
-
-/* A job may continue a file of --return, so these are left out only of a large folder. */
-void plan_make_inventory(const struct plan *plan, struct inventory_source source,
-                         struct strbuf *inventory)
-{
-    const struct options *options = plan->options;
-    struct map apart = {0};
-    for (size_t i = 0; i < plan->apart.count; i++)
-        set_add(&apart, plan->apart.entries[i].key);
-    for (size_t i = 0; source.apart && i < source.apart->count; i++)
-        set_add(&apart, source.apart->entries[i].key);
-    source.folder = plan->folders.text;
-    source.home = variable_of(plan, "HOME");
-    source.words = &(struct strbuf){0};
-    source.text_bytes_max = SIZE_MAX;
-    source.apart = &apart;
-    source.is_for_copy = true;
-    source.marks_links = source.has_any_size = options->copies_folder;
-    inventory_make(inventory, &source);
-    if (options->copies_folder && options->returns.length > 0 &&
-        inventory_exceeds(inventory, INVENTORY_SMALL)) {
-        set_named_apart(plan, &options->returns, &apart);
-        strbuf_fini(inventory);
-        inventory_make(inventory, &source);
-    }
-    map_fini(&apart);
-    need_memory(!inventory->failed);
 }
 
 bool plan_is_log(const struct plan *plan, const char *name)
@@ -547,7 +558,7 @@ static bool has_many_workdirs(const struct options *options)
 static void add_named_variables(const struct plan *plan, const struct site *site,
                                 struct strbuf *list)
 {
-    const char *host = site->is_own && !site->hello.node ? ":" : site->name;
+    const char *host = is_users_host(site) ? ":" : site->name;
     const bool is_named = site->entry && site->entry->kind == LISTED_NAMED && !site->hello.node;
     text_addf(list, "PARALLEL_PID=%ld%c", (long)getpid(), 0);
     text_addf(list, "PARALLEL_SSHLOGIN=%s%c", is_named ? site->entry->login.text : host, 0);
@@ -620,6 +631,8 @@ static void send_setup(const struct plan *plan, struct site *site)
         .has_private_tmp = options->has_private_tmp,
         .has_environment = !options->no_env,
         .shares_folder = shares_folder(plan, site),
+        .sees_folder = plan_sees_folder(plan, site),
+        .shares_home = plan_shares_home(plan, site),
         .makes_folder = options->workdir && str_equal(options->workdir, "."),
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,

@@ -28,7 +28,7 @@ enum { PLAN_PROGRAMS = 1 + NAMED_CODE_MAX }; /* the first word, then the named c
 struct plan {
     const struct options *options;
     uint64_t computer, folder; /* identities here */
-    char folder_mark[FOLDER_MARK_BYTES];
+    char folder_mark[FOLDER_MARK_BYTES], home_mark[FOLDER_MARK_BYTES];
     uint64_t run;          /* as in struct setup */
     struct strbuf folders; /* body of RECORD_PROBE */
     struct strbuf program; /* that each host must have; empty if that is not known */
@@ -81,6 +81,8 @@ struct site {
 int plan_init(struct plan *plan, const struct options *options, struct strbuf *error);
 /* Sets |apart|, also in a plan that was stored. */
 void plan_find_apart(struct plan *plan);
+/* Adds the inode_key() of what the |patterns| name, for each input that follows a :::. */
+void plan_set_apart(const struct plan *plan, const struct strbuf *patterns, struct map *keys);
 void plan_fini(struct plan *plan);
 /* Lists one of the PLAN_PROGRAMS as program_files_list() does, or returns false if each host runs
  * its own. A program that cannot be listed has only its |source|. */
@@ -96,9 +98,6 @@ bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
 bool plan_wants_copy(const struct plan *plan);
 /* The limit for the inventory of a copy. With --copy-folder it only decides about links. */
 struct inventory_size plan_limit(const struct plan *plan);
-/* Lists the run's folder, for run/files/snapshot.h. |source| has that caller's members. */
-void plan_make_inventory(const struct plan *plan, struct inventory_source source,
-                         struct strbuf *inventory);
 /* True if the run itself writes a file of this name, for --log. */
 bool plan_is_log(const struct plan *plan, const char *name);
 /* False if |site| sees the run's very folder, or if the options say where its jobs run, or which
@@ -106,6 +105,12 @@ bool plan_is_log(const struct plan *plan, const char *name);
 bool plan_concerns_folder(const struct plan *plan, const struct site *site);
 /* True if its jobs may write into the run's very folder. */
 bool plan_sees_folder(const struct plan *plan, const struct site *site);
+/* True if its home is the user's. */
+bool plan_shares_home(const struct plan *plan, const struct site *site);
+/* The set of enum doubt: what these two take from marks alone, and |site| must yet prove. */
+unsigned plan_doubts(const struct plan *plan, const struct site *site);
+/* The user's home, or "". */
+const char *plan_home(const struct plan *plan);
 /* True if its jobs run in temporary folders. */
 bool plan_uses_scratch(const struct plan *plan, const struct site *site);
 /* Sends the inventory of |site|, if it has one. */

@@ -74,30 +74,49 @@ static void note_stamp(void *context, const char *name, const struct stat *statu
 }
 
 /* The file of --log is set apart, since reading it would release the run's lock on it. */
-static void set_log_apart(const struct options *options, struct map *apart)
+static struct inventory_source source_of(const struct plan *plan, struct map *apart)
 {
+    static const struct strbuf no_words;
+    const struct options *options = plan->options;
     struct stat log;
+    for (size_t i = 0; i < plan->apart.count; i++)
+        set_add(apart, plan->apart.entries[i].key);
     if (options->log && !options->detaches && stat(options->log, &log) == 0)
         set_add(apart, inode_key(&log));
+    return (struct inventory_source){.folder = plan->folders.text,
+                                     .home = plan_home(plan),
+                                     .words = &no_words,
+                                     .text_bytes_max = SIZE_MAX,
+                                     .apart = apart,
+                                     .limit = plan_limit(plan),
+                                     .is_for_copy = true,
+                                     .has_any_size = options->copies_folder};
 }
 
-/* Returns true if the inventory is whole. */
+/* Returns true if the inventory is whole. A job may continue a file of --return, so these are left
+ * out only of a large folder. */
 static bool try_listing(struct choice *choice, struct strbuf *inventory)
 {
     const struct plan *plan = choice->snapshot->plan;
+    const struct options *options = plan->options;
     struct map apart = {0};
-    set_log_apart(plan->options, &apart);
+    struct inventory_source source = source_of(plan, &apart);
+    source.lacks = is_left_out;
+    source.context = choice;
+    source.sees_file = note_stamp;
+    source.results = &choice->results;
+    source.followed = choice->snapshot->followed;
+    source.marks_links = options->copies_folder;
     strbuf_fini(inventory);
     strbuf_fini(&choice->unfinished);
-    plan_make_inventory(plan,
-                        (struct inventory_source){.lacks = is_left_out,
-                                                  .context = choice,
-                                                  .sees_file = note_stamp,
-                                                  .apart = &apart,
-                                                  .results = &choice->results,
-                                                  .followed = choice->snapshot->followed,
-                                                  .limit = plan_limit(plan)},
-                        inventory);
+    inventory_make(inventory, &source);
+    if (options->copies_folder && options->returns.length > 0 &&
+        inventory_exceeds(inventory, INVENTORY_SMALL)) {
+        plan_set_apart(plan, &options->returns, &apart);
+        strbuf_fini(inventory);
+        inventory_make(inventory, &source);
+    }
+    need_memory(!inventory->failed);
     map_fini(&apart);
     return !*inventory->text;
 }
@@ -154,17 +173,6 @@ static void choose_files(const struct snapshot *snapshot, struct strbuf *invento
     strbuf_fini(&choice.unfinished);
     map_fini(&choice.first_names);
     map_fini(&choice.results);
-}
-
-static struct inventory_source source_of(const struct plan *plan, struct map *apart)
-{
-    for (size_t i = 0; i < plan->apart.count; i++)
-        set_add(apart, plan->apart.entries[i].key);
-    set_log_apart(plan->options, apart);
-    return (struct inventory_source){.folder = plan->folders.text,
-                                     .apart = apart,
-                                     .limit = plan_limit(plan),
-                                     .has_any_size = plan->options->copies_folder};
 }
 
 static void list_names(const struct snapshot *snapshot, struct strbuf *names)

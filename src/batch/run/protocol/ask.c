@@ -7,8 +7,8 @@
 #include "run/util/folder.h"
 
 #include <pvm3.h>
+#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #pragma weak pvm_inquire /* the console also starts with the original's library */
 
@@ -66,31 +66,72 @@ static int find_marked(int host, const char *path, const char *mark)
     return *report ? 0 : 1;
 }
 
-static bool has_lookalike(int host, const struct strbuf *names, const char *mark, const char *proof)
+/* A host with wd= reports no missing path, but it cannot give such a path two marks. */
+static bool has_marked(int host, const char *path, const char *mark)
 {
-    char path[PATH_BYTES];
+    return find_marked(host, path, mark) == 1 && find_marked(host, path, FOLDER_MARK_APART) == 0;
+}
+
+/* Only a folder on a file server matches any device and boot. The daemon does not tell on which
+ * file system a proof lies, so one in the home is of no use. */
+static bool is_proved(int host, const char *folder, const char *name, const char *mark)
+{
+    char proof[FOLDER_PROOF_BYTES], path[PATH_BYTES];
+    if (!folder_mark_needs_proof(mark) &&
+        find_marked(host, name, path_format(path, "%.*s:-", (int)strcspn(mark, ":"), mark)) == 0)
+        return true;
+    const bool is_found = folder_proof_make(folder, proof) && *proof != '/' &&
+                          has_marked(host, path_format(path, "%s/%s", name, proof), "");
+    folder_proof_remove(folder, proof);
+    return is_found;
+}
+
+enum sharing { APART, LOOKS_ALIKE, SHARED };
+
+/* |names| are those that the host may have for our |folder|. */
+static enum sharing ask_host(int host, const char *folder, const struct strbuf *names)
+{
+    char mark[FOLDER_MARK_BYTES];
+    enum sharing sharing = APART;
+    if (host == pvm_tidtohost(pvm_mytid()))
+        return SHARED;
+    folder_mark(folder, mark);
+    if (!*mark || !pvm_inquire)
+        return APART;
+    const int auto_error = pvm_setopt(PvmAutoErr, 0);
     WORDS_EACH(name, names)
-        if (find_marked(host, name, mark) == 1)
-            return find_marked(host, path_format(path, "%s/%s", name, proof), "") == 0;
-    return false;
+        if (sharing == APART && has_marked(host, name, mark))
+            sharing = is_proved(host, folder, name, mark) ? SHARED : LOOKS_ALIKE;
+    pvm_setopt(PvmAutoErr, auto_error);
+    return sharing;
+}
+
+bool machine_host_shares(int host, const struct strbuf *names)
+{
+    return ask_host(host, strbuf_text(names), names) == SHARED;
+}
+
+bool machine_host_shares_home(int host)
+{
+    struct strbuf names = {0};
+    const char *home = getenv("HOME");
+    words_add(&names, ".");
+    const bool is_shared = home && ask_host(host, home, &names) == SHARED;
+    strbuf_fini(&names);
+    return is_shared;
 }
 
 void machine_mark_folder(int host, char mark[FOLDER_MARK_BYTES])
 {
-    char proof[PATH_BYTES];
     struct strbuf names = {0};
     struct pvmhostinfo *hosts;
     int count = 0;
     folder_mark(".", mark);
-    if (!folder_mark_needs_proof(mark) || !pvm_inquire || pvm_config(&count, NULL, &hosts) < 0 ||
-        count < 2 || !folder_proof_make(".", proof, sizeof(proof)))
+    if (!folder_mark_needs_proof(mark) || pvm_config(&count, NULL, &hosts) < 0 ||
+        folder_list(&names) < 0)
         return;
-    const int auto_error = pvm_setopt(PvmAutoErr, 0);
-    folder_list(&names);
     ARRAY_EACH(each, hosts, count)
-        if ((!host || host == each->hi_tid) && has_lookalike(each->hi_tid, &names, mark, proof))
+        if ((!host || host == each->hi_tid) && ask_host(each->hi_tid, ".", &names) == LOOKS_ALIKE)
             str_copy(mark, FOLDER_MARK_BYTES, FOLDER_MARK_APART);
-    pvm_setopt(PvmAutoErr, auto_error);
-    unlink(proof);
     strbuf_fini(&names);
 }

@@ -15,8 +15,12 @@ bool machine_lists(const char *topic, const char *field, const char *word, bool 
 void machine_list_boxes(const char *prefix, struct strbuf *names);
 /* True if the mailbox |box| has an entry. */
 bool machine_has_entry(const char *box);
+/* True if |host| is proved to see the very folder that has these |names| (run/util/folder.h). */
+bool machine_host_shares(int host, const struct strbuf *names);
+/* The same for a host whose home is the user's. */
+bool machine_host_shares_home(int host);
 /* Writes the mark of the working directory (system/folder_mark.h), or FOLDER_MARK_APART if |host|
- * would take a folder on another file server for it. The |host| 0 means any. */
+ * would take a folder for it without a proof. The |host| 0 means any. */
 void machine_mark_folder(int host, char mark[FOLDER_MARK_BYTES]);
 
 #endif

@@ -60,7 +60,7 @@ enum watching {
 
 enum record_type {
     /* Controller to worker. */
-    RECORD_PROBE = 1,  /* 0 or a proof (system/folder_mark.h); the names of run/util/folder.h */
+    RECORD_PROBE = 1,  /* -; the names of run/util/folder.h */
     RECORD_SETUP,      /* -; struct setup */
     RECORD_FILE_BEGIN, /* job, or 0 for all; struct file_note */
     RECORD_FILE_DATA,  /* -; the next bytes of a file, or the target of a link */
@@ -156,8 +156,15 @@ enum record_type {
     RECORD_BOUND,
     /* To the gateway, or to the worker of a standby host: -; the name of the first host. From that
      * worker: enum standby_state; the reason, if it has just become unable. */
-    RECORD_STANDBY
+    RECORD_STANDBY,
+    /* To a worker after its hello, which it then repeats: the set of enum doubt; a word list of the
+     * proofs (system/folder_mark.h) for the folder and for the home, each perhaps empty. */
+    RECORD_PROOF,
+    /* Both ways: a job, or 0 for all; run/files/outside_files.h. */
+    RECORD_OUTSIDE
 };
+
+enum doubt { DOUBTS_FOLDER = 1, DOUBTS_HOME = 2 };
 
 struct record {
     enum record_type type;
@@ -170,7 +177,7 @@ struct hello {
     uint32_t processors;
     uint32_t node; /* 1 + the number of its compute node; 0 = none */
     bool is_allocated; /* PVM has asked Slurm for its |processors|, for a host with slurm= */
-    char folder_mark[FOLDER_MARK_BYTES];
+    char folder_mark[FOLDER_MARK_BYTES], home_mark[FOLDER_MARK_BYTES];
     char name[256];
 };
 
@@ -194,6 +201,8 @@ struct setup {
     bool has_blocks;        /* for the standard input of the jobs */
     bool has_environment;   /* |variables| is more than --env names */
     bool shares_folder;     /* the folder of the run is the controller's very own */
+    bool sees_folder;       /* or it is the user's through a file server */
+    bool shares_home;       /* the host's home is the user's */
     bool makes_folder;      /* if it is missing */
     bool uses_scratch;      /* jobs run in temporary folders: run/files/scratch.h */
     bool returns_new_files; /* from there */

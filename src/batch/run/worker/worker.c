@@ -297,7 +297,6 @@ static void take_setup(struct worker *worker, const struct record *record)
 
 static void say_hello(struct worker *worker, enum record_type type, uint64_t number)
 {
-    str_copy(worker->hello.folder_mark, sizeof(worker->hello.folder_mark), worker->place.mark);
     worker->hello.is_allocated = worker->outbox.eviction.hands_back;
     hello_put(&worker->outbox.batch, type, number, &worker->hello);
 }
@@ -332,6 +331,10 @@ static void take_record(struct worker *worker, const struct record *record)
         break;
     case RECORD_PROBE:
         worker->hello = workplace_probe(place, record);
+        say_hello(worker, RECORD_HELLO, 0);
+        break;
+    case RECORD_PROOF:
+        workplace_take_proofs(record, &worker->hello);
         say_hello(worker, RECORD_HELLO, 0);
         break;
     case RECORD_SETUP:

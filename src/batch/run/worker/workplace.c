@@ -36,16 +36,27 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
         (void)!chdir(getenv("HOME"));
     if (place->has_folder) {
         hello.folder = folder_identity();
-        folder_mark(".", place->mark);
-        if (probe->number && folder_lacks_proof(probe->number))
-            str_copy(place->mark, sizeof(place->mark), FOLDER_MARK_APART);
+        folder_mark(".", hello.folder_mark);
     }
+    if (getenv("HOME"))
+        folder_mark(getenv("HOME"), hello.home_mark);
     hello.node = node ? (uint32_t)strtoul(node, NULL, 10) + 1 : 0;
     if (node_name)
         str_copy(hello.name, sizeof(hello.name), node_name);
     else
         gethostname(hello.name, sizeof(hello.name) - 1);
     return hello;
+}
+
+void workplace_take_proofs(const struct record *record, struct hello *hello)
+{
+    struct strbuf proofs = record_text(record);
+    const char *home = getenv("HOME"), *of_home = words_at(&proofs, 1);
+    if (record->number & DOUBTS_FOLDER && !folder_has_proof(".", strbuf_text(&proofs)))
+        str_copy(hello->folder_mark, sizeof(hello->folder_mark), FOLDER_MARK_APART);
+    if (record->number & DOUBTS_HOME && !(home && of_home && folder_has_proof(home, of_home)))
+        str_copy(hello->home_mark, sizeof(hello->home_mark), FOLDER_MARK_APART);
+    strbuf_fini(&proofs);
 }
 
 /* ---- environment ---- */

@@ -16,7 +16,6 @@
 #include "run/util/termseq.h"
 #include "run/worker/named_paths.h"
 #include "run/worker/eviction.h"
-#include "system/folder_mark.h"
 
 /* The variables that differ from job to job. */
 enum { OWN_JOB, OWN_SEQ, OWN_SLOT, OWN_JOBSLOT, OWN_ATTEMPT, OWN_PWD, OWN_COUNT };
@@ -53,7 +52,6 @@ struct workplace {
     unsigned outside_count;   /* of the places outside the copy that were named */
     bool awaits_check;        /* files of the copy may still come */
     bool is_of_agent;         /* it serves tasks, and no jobs: run/copies/agent.h */
-    char mark[FOLDER_MARK_BYTES]; /* of this host's own folder */
     char here[PATH_BYTES];        /* the worker's working directory */
     char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */
     char shell[PATH_BYTES];       /* for scripts, also for files without #! */
@@ -70,6 +68,8 @@ struct workplace {
 
 /* Enters the folder of a RECORD_PROBE, if it exists, and describes this host. */
 struct hello workplace_probe(struct workplace *place, const struct record *probe);
+/* Voids the marks of |hello| for which a RECORD_PROOF has no proof that this host finds. */
+void workplace_take_proofs(const struct record *record, struct hello *hello);
 /* Acts on |setup|, which the caller has filled. */
 void workplace_prepare(struct workplace *place);
 /* Takes a RECORD_MIRROR. */

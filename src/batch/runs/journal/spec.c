@@ -62,6 +62,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     wr_u8(body, false); /* unused */
     put_text(body, &plan->read_only.names);
     wr_u64(body, plan->basefile_bytes);
+    journal_put_string(body, plan->home_mark);
     strbuf_fini(&words);
 }
 
@@ -114,6 +115,8 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
         read_only_take(&plan->read_only, journal_read_text(&in));
         plan->basefile_bytes = rd_u64(&in);
     }
+    if (rd_left(&in) > 0)
+        journal_read_string(&in, plan->home_mark, sizeof(plan->home_mark));
     if (rd_ok(&in) && error->length == 0)
         plan_find_apart(plan);
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')

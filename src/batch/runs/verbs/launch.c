@@ -43,8 +43,6 @@
 
 enum { JOBS_BYTES = 1 << 20, PAUSE_MS = 20, NAME_STEM_BYTES = 40 };
 
-#define OTHER_SERVER "a host has a different file server at the path of this directory"
-
 struct launch {
     const struct options *options; /* with the hosts */
     struct locator *locator;
@@ -158,22 +156,6 @@ static void warn_of_logout(const struct locator *locator, struct channel *channe
     strbuf_fini(&warning);
 }
 
-/* The controller may move to a host from which it cannot have the sharing of the folder proved. */
-static void check_file_servers(const struct options *options, struct channel *channel,
-                               struct strbuf *error)
-{
-    char mark[FOLDER_MARK_BYTES];
-    machine_mark_folder(0, mark);
-    if (!str_equal(mark, FOLDER_MARK_APART))
-        return;
-    if (options->copies_folder)
-        text_fail(error, OTHER_SERVER "; leave out --detach, or leave out that host");
-    else if (!options->workdir && options->transfers.length + options->basefiles.length == 0)
-        channel_say(channel, RECORD_NOTE,
-                    OTHER_SERVER ", so its jobs use that server's files and leave their results "
-                                 "there. To avoid that, use --copy-folder without --detach");
-}
-
 /* The launcher, in a child. A machine that it starts goes on when this computer is closed; for
  * each such machine the command gets RECORD_READY. */
 static void launch_main(struct channel *channel, void *context)
@@ -198,8 +180,6 @@ static void launch_main(struct channel *channel, void *context)
     if (launch->options->launch)
         launch_test_hosts(&launch->options->description, &launch->options->host_list, channel,
                           &error);
-    if (!*launch->locator->origin)
-        check_file_servers(launch->options, channel, &error);
     while (leader_lock_claim("pvm.run.launch", pvm_initsend(PvmDataDefault)) == 0)
         poll(NULL, 0, PAUSE_MS);
     if (error.length == 0)
