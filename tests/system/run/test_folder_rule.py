@@ -45,17 +45,17 @@ LINES = [
         printf '# none\\n*.h5\\nout/*\\nbig/\\n' >.pvmignore; echo sub >.gitignore
         RUN 'find . | sort | xargs; mkdir __pycache__; : >__pycache__/{}; echo new >out/a' ::: 1
         cat out/a; ls __pycache__; pvm run --dry-run -S north true ::: 1 2>&1 | grep -c 'out/$'""",
-     ". ./.gitignore ./.pvmignore ./out ./sub\nnew\n1\n", 0, "the copy lacks"),
+     ". ./.gitignore ./.pvmignore ./out ./sub\nnew\n1\n", 0, "without being sent"),
     (r"""mkdir -p a/b/raw c/d e; touch a/b/x.log a/keep.log c/d/f e/f raw top a/top '#'
         printf '\xef\xbb\xbf*.log \r\n\r\n!keep.log\r\n**/raw/\n \nc/**\n./top\n#\n/e' >.pvmignore
         RUN 'find * | sort | xargs; : {}' ::: 1""", "# a a/b a/keep.log a/top c raw\n", 0,
-     "the copy lacks"),
+     QUIET),
     # A file that the job was not sent is kept, unless it is equal.
     ("""mkdir out; echo out/ >.pvmignore; echo old | tee out/1 out/2 >../up; echo 3 >out/3
-        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'copy lacks[^.]*\\|being sent'
+        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'being sent'
         script s 'ls -A; mkdir out; echo 4 | tee out/1 >>../up'; RUN ./s ::: 4; cat out/* ../up
         cd .pvm-replaced; grep . out/*; cat .$(dirname $OLDPWD)/up.earlier1""",
-     "copy lacks out\nbeing sent\n.pvmignore\ns\n4\n2\n3\n4\nout/1.earlier1:old\nout/1.earlier2:1\n"
+     "being sent\n.pvmignore\ns\n4\n2\n3\n4\nout/1.earlier1:old\nout/1.earlier2:1\n"
      "out/2.earlier1:old\nold\n", 0, "without being sent yours"),
     ("""echo a >a; echo old | tee log >named; RUN --transfer --return named 'cat {} >named' ::: a
         RUN --detach --name a --transfer 'cat {} >>log' ::: a >/dev/null
@@ -70,24 +70,38 @@ LINES = [
         b=$(ls -i $(grep -lx b *)); chmod u+w *; echo x >$(grep -lx c *); cd - >/dev/null
         echo second >a; RUN cat ::: a b c; cd $cache; grep -c first * | grep -c :1
         [ "$(ls -i $(grep -lx b *))" = "$b" ]""", "second\nb\nc\n0\n", 0, QUIET),
-    ("mkdir -p $THERE; truncate -s 201M x; : >$THERE/x; RUN true ::: x", "", 0, "(x differs)"),
-    ("cd; echo a >in; RUN 'test -e in || echo {}' ::: 1", "1\n", 0,
-     "(in is missing); of this folder only the files on the command line are compared"),
-    # A folder of the host's own.
-    ("mkdir -p $THERE; script s 'echo $1'; RUN ./s ::: 1", "1\n", 0,
+    # A directory that is too large, or the home: jobs get what the command names.
+    ("""truncate -s 3G big; mkdir -p in/d out; echo 1 | tee in/a in/d/b 'c c' >unnamed
+        script sim 'cat "$1" >$2'; RUN ./sim {} out/{#} ::: in/a 'c c'
+        echo in/d/b | RUN ./sim {} out/3; echo in/d | RUN 'cat {}/b >>out/3'
+        RUN 'cat in/*/b {} >out/4' ::: in/a; grep -c . out/*""",
+     "out/1:1\nout/2:1\nout/3:2\nout/4:2\n", 0, QUIET),
+    ("""truncate -s 3G big; echo 1 | tee a >b; pvm run --dry-run -S north cat a big ::: 1 2>&1 |
+        grep -o 'only what the command names\\|  [a-z]*$'""",
+     "only what the command names\n  a\n", 0, None),
+    ("""truncate -s 3G big; echo 1 >a; echo 2 >b
+        echo a | RUN --detach --name a 'cp {} {}.out' >/dev/null; pvm runs a wait >/dev/null
+        echo b | pvm runs a add >/dev/null; pvm runs a wait >/dev/null; cat *.out
+        pvm runs a remove >/dev/null""", "1\n2\n", 0, None),
+    ("cd; echo a >in; RUN 'cp {} made' ::: in; cat made; ls north/home | grep -cx made; rm in made",
+     "a\n0\n", 0, QUIET),
+    # A directory of the host's own.
+    ("""mkdir -p $THERE; echo new >f; echo old >$THERE/f; script s 'cat f >$1'
+        RUN ./s ::: 1; RUN --return {} ./s ::: 2; RUN --workdir . cat ::: f
+        RUN --detach --name a ./s ::: 3 >/dev/null 2>&1; pvm runs a wait >/dev/null 2>&1
+        pvm runs a remove >/dev/null 2>&1; cat 1 2 3; ls $THERE""", "old\nnew\nnew\nnew\nf\n", 0,
+     QUIET),
+    ("mkdir -p $THERE; script s 'echo $1'; RUN --workdir . ./s ::: 1", "1\n", 0,
      "it lacks your script, which runs as "),
-    ("""echo new | tee a b >c; mkdir -p $THERE; cp c $THERE; echo old >$THERE/a; touch -r a $THERE/a
-        RUN cat ::: a 2>told; grep -o 'a differs\\|b is missing\\|c [di]\\|results stay' told | sort
-        RUN --copy sh -c 'cat a; : >made' ::: a
-        ls made""", "old\na differs\nb is missing\nresults stay\nnew\nmade\n", 0, None),
-    ("mkdir -p $THERE .git; RUN true ::: 1", "", 0, "not compared .git, or the files that only"),
-    ("mkdir -p $THERE; RUN --copy true ::: 1", "", 0, "still lead to the host's own folder"),
     ("""mkdir -p $THERE bin; echo new >f; echo old >$THERE/f; show() { cat f; }; export -f show
         script bin/tool 'echo old'; cp -r bin $THERE; script bin/tool 'echo new'
         PATH=$PWD/bin:$PATH
         for line in 'sort {} | uniq' 'cd .; cat {}' show 'tool {} | cat'; do
-            RUN --copy "$line" ::: f; done
-        RUN --copy {} ::: bin/tool""", "new\n" * 5, 0, "still lead to the host's own folder"),
+            RUN "$line" ::: f; done
+        RUN {} ::: bin/tool""", "new\n" * 5, 0, QUIET),
+    # Another build of a program.
+    ("""mkdir -p ../bin $THERE/../bin; PATH=$(dirname $PWD)/bin:$PATH; script ../bin/tool 'echo new'
+        script $THERE/../bin/tool 'echo old'; RUN tool ::: 1""", "new\n", 0, QUIET),
     # Paths that lead out of the copy.
     ("script s 'mkdir -p ~/'${PWD#~/}; RUN ./s ::: 1", "", 1, "outside the copy, so files stay"),
     ("""mkdir -p env/bin; : >env/pyvenv.cfg; ln -s $(command -v python3) env/bin/python

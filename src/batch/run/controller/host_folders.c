@@ -8,6 +8,7 @@
 #include "run/util/first_names.h"
 #include "run/files/stale.h"
 #include "run/storing/result_log.h"
+#include "run/util/tree.h"
 #include "system/file.h"
 
 #include <string.h>

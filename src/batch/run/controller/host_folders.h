@@ -41,14 +41,15 @@ struct host_folders {
     struct map followed;    /* os/inventory.h */
     struct strbuf progress; /* the line about the transfers of this turn */
     struct transfer_timer timer;
-    bool has_long_transfer;  /* that is under way, and was told; nothing is to wait for its hosts */
-    size_t key_count;        /* of os/ssh_keys.h, at the last look */
-    bool is_outdated;        /* the inventory is to be read or made anew */
+    bool has_long_transfer; /* that is under way, and was told; nothing is to wait for its hosts */
+    size_t key_count;       /* of os/ssh_keys.h, at the last look */
+    bool is_outdated;       /* the inventory is to be read or made anew */
+    bool is_late;           /* set by a detached run: the inventory cannot come just now */
     bool has_jobs_here, has_jobs_away, has_jobs_in_copy; /* so far */
-    uint64_t copy_count;     /* of the trees that were made without reflinks */
-    struct map opened;       /* path_key() of the names of each RECORD_OPENED */
-    struct strbuf awaited;   /* snapshot_list_unfinished(), while late hosts wait */
-    uint64_t awaited_us;     /* since 1970, of that list */
+    uint64_t copy_count;   /* of the trees that were made without reflinks */
+    struct map opened;     /* path_key() of the names of each RECORD_OPENED */
+    struct strbuf awaited; /* snapshot_list_unfinished(), while late hosts wait */
+    uint64_t awaited_us;   /* since 1970, of that list */
     bool has_told_wait, has_announced;
     bool has_first_hosts;       /* those with which the run has started are at work */
     struct strbuf newly_opened; /* word list of the same names; a detached run takes them away */

@@ -25,8 +25,8 @@ struct remote {
     uint64_t timeout_us;  /* as last sent */
     uint64_t edition;     /* of its files; 0 if an earlier controller has sent them */
     struct receipt receipt;
-    struct strbuf kept_folder;  /* of RECORD_KEPT */
-    struct proof proofs[2];     /* for the folder and for the home */
+    struct strbuf kept_folder; /* of RECORD_KEPT */
+    struct proof proofs[2];    /* for the folder and for the home */
     bool owes_proof;
     size_t kept_count;          /* of the jobs whose files are there */
     bool awaits_setup;          /* or, once it is ready, the inventory and the remark */

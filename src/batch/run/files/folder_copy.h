@@ -46,10 +46,10 @@ struct folder_copy {
     struct scratch *scratch;      /* NULL = jobs run in no copy */
     const struct strbuf *folders; /* run/util/folder.h; the caller sets it */
     struct strbuf inventory;
-    struct strbuf closed;    /* word list of its folders with mode_is_closed() */
-    struct map entries;      /* inventory_index() of it, without the files that have not come */
-    struct map missing;      /* the ends of the entries that have not come as they are listed */
-    struct map opened;       /* path_key() of the names in each RECORD_OPENED so far */
+    struct strbuf closed; /* word list of its folders with mode_is_closed() */
+    struct map entries;   /* inventory_index() of it, without the files that have not come */
+    struct map missing;   /* the ends of the entries that have not come as they are listed */
+    struct map opened;    /* path_key() of the names in each RECORD_OPENED so far */
     uint64_t edition;
     bool has_told_partial;
     struct mirror_download download;

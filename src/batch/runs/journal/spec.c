@@ -58,7 +58,7 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     put_text(body, &plan->named_code);
     wr_u8(body, plan->is_nested);
     journal_put_string(body, plan->folder_mark);
-    wr_u8(body, true); /* this release packs the folder */
+    wr_u8(body, true);  /* this release packs the folder */
     wr_u8(body, false); /* unused */
     put_text(body, &plan->read_only.names);
     wr_u64(body, plan->basefile_bytes);

@@ -323,7 +323,8 @@ static void ask_for_folder(struct journal_store *run, bool awaits)
                             plan_concerns_folder(dispatch->plan, &(struct site){0}));
     const bool is_absent = !primary->packer.tid && primary->packer.due_us > now_us();
     primary->wants_folder = is_needed && !awaits;
-    const bool is_late = (is_needed && (awaits || is_absent) && !stage_has_folder(run->catalog)) ||
+    dispatch->folders.is_late = (awaits || is_absent) && !stage_has_folder(run->catalog);
+    const bool is_late = (is_needed && dispatch->folders.is_late) ||
                          (primary->folder.lacks_files && is_absent);
     if (is_late && !run->has_told_lateness) {
         display_say(dispatch->display,

@@ -13,9 +13,9 @@ struct resend {
     const struct catalog *catalog;
     const struct spec *spec;
     struct strbuf *error;
-    bool is_forced;      /* as for launch_again() */
-    bool retries;        /* failed jobs will run too */
-    const bool *retried; /* by job: which of them; NULL = all */
+    bool is_forced;             /* as for launch_again() */
+    bool retries;               /* failed jobs will run too */
+    const bool *retried;        /* by job: which of them; NULL = all */
     struct strbuf *added_paths; /* as in struct packing */
 };
 

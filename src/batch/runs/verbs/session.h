@@ -16,7 +16,7 @@ struct session {
     struct replay replay; /* without output */
     struct restart restart;
     struct spec spec;
-    char **words; /* behind the verb and its flag */
+    char **words;              /* behind the verb and its flag */
     struct strbuf added_paths; /* of add: as in struct packing */
     bool has_flag, has_renewed;
     bool is_order; /* the verb changes the run */
