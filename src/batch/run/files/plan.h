@@ -41,8 +41,8 @@ struct plan {
     struct read_only read_only;
     struct map apart; /* with --copy-folder: inode_key() of the files that options send */
     struct variables variables;
-    struct strbuf warnings;   /* word list, for the user */
-    bool is_nested;           /* a job has started the run */
+    struct strbuf warnings; /* word list, for the user */
+    bool is_nested;         /* a job has started the run */
     bool is_of_older_release; /* which has started this detached run, and packs no folder */
     const char *view;         /* of this process (base/mounted.h), or NULL */
     uint32_t umask;
@@ -67,8 +67,8 @@ struct site {
     bool needs_bare_copy;           /* no other host has room for it either */
     struct mirror_upload upload;
     bool has_setup;
-    bool has_copy;          /* its jobs run in a copy of the folder */
-    bool is_refused;        /* they must, and it can get none */
+    bool has_copy;                  /* its jobs run in a copy of the folder */
+    bool is_refused;                /* they must, and it can get none */
     bool is_late;           /* it has come after the first hosts, and has got no inventory yet */
     unsigned recheck_count; /* of the inventories that it has asked for */
     uint64_t room;          /* the number of copies that fit; 0 = unknown */

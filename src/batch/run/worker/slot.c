@@ -33,7 +33,7 @@ enum {
     EXIT_SIGNAL_BASE = 128,
     PIPE_CHUNKS_MAX = 16, /* a pipe holds at most 1 MiB */
     LINGER_ROUNDS_MAX = 6,
-    DYING_US = 5 * US_PER_S,   /* a killed process may have much memory to free */
+    DYING_US = 5 * US_PER_S, /* a killed process may have much memory to free */
     SAVING_US = 20 * US_PER_S, /* after Slurm's SIGTERM; its SIGKILL usually comes after 30 s */
     RECALL_LOOK_US = 10 * US_PER_MS,
     LOOK_US_MAX = 100 * US_PER_MS,
@@ -86,8 +86,8 @@ static void spill_pipes(struct slot *slot)
     for (int stream = 0; stream < 2; stream++) {
         int *ends = slot->pipes[stream];
         if (spill_if_crowded(&ends[0]) == 0 && is_spilled(ends[0]))
-            spill_watch(ends[0], SPILL_READABLE, stream == STREAM_OUT ? output_ready : errors_ready,
-                        slot);
+            spill_watch(ends[0], SPILL_READABLE,
+                        stream == STREAM_OUT ? output_ready : errors_ready, slot);
         spill_if_crowded(&ends[1]);
     }
 }
@@ -116,18 +116,19 @@ static int execute_program(struct slot *slot, char *path, char **words)
         failure = spawn_pipe(&slot->pipes[i][0], &slot->pipes[i][1]);
     struct strbuf moved = {0};
     char **environment = way_out_move_variables(slot->place, slot->collection.folder.text, &moved);
-    struct spawn_plan plan = {.path = path,
-                              .argv = words + 1,
-                              .environment = grants_enter(grants, setup, &slot->job, environment),
-                              .directory = slot->collection.folder.text,
-                              .enter = slot->place->mounts_folder ? enter_same_path : NULL,
-                              .context = slot,
-                              .stdin_fd = block_fd,
-                              .stdout_fd = slot->pipes[STREAM_OUT][1],
-                              .stderr_fd = slot->pipes[STREAM_ERR][1],
-                              .new_session = true,
-                              .dies_with_us = true,
-                              .noted_pid = &slot->place->guard->sessions[slot->job.slot - 1]};
+    struct spawn_plan plan = {
+        .path = path,
+        .argv = words + 1,
+        .environment = grants_enter(grants, setup, &slot->job, environment),
+        .directory = slot->collection.folder.text,
+        .enter = slot->place->mounts_folder ? enter_same_path : NULL,
+        .context = slot,
+        .stdin_fd = block_fd,
+        .stdout_fd = slot->pipes[STREAM_OUT][1],
+        .stderr_fd = slot->pipes[STREAM_ERR][1],
+        .new_session = true,
+        .dies_with_us = true,
+        .noted_pid = &slot->place->guard->sessions[slot->job.slot - 1]};
     if (!failure && job_loading_look(slot->place, &plan) && slot->collection.slot_tree)
         baseline_forget_opened(&slot->collection.slot_tree->baseline);
     if (!failure)
@@ -199,16 +200,11 @@ static int launch_job(struct slot *slot)
 static const char *remedy_for(int failure)
 {
     switch (failure) {
-    case ENOENT:
-        return "check the program and its #! line, also for a DOS line end";
-    case ENOEXEC:
-        return "compile it for this kind of host";
-    case EACCES:
-        return "check its mode, and that its file system is not mounted noexec";
-    case E2BIG:
-        return "pass long inputs in files";
-    default:
-        return "see `ulimit -a`, or lower -j";
+    case ENOENT: return "check the program and its #! line, also for a DOS line end";
+    case ENOEXEC: return "compile it for this kind of host";
+    case EACCES: return "check its mode, and that its file system is not mounted noexec";
+    case E2BIG: return "pass long inputs in files";
+    default: return "see `ulimit -a`, or lower -j";
     }
 }
 
@@ -217,13 +213,13 @@ static bool prepare_job(struct slot *slot)
 {
     struct workplace *place = slot->place;
     struct collection *collection = &slot->collection;
-    *collection = (struct collection){
-        .setup = &place->setup, .job = &slot->job, .scratch = &place->scratch};
+    *collection = (struct collection){.setup = &place->setup, .job = &slot->job,
+                                      .scratch = &place->scratch};
     sender_init(&collection->sender);
     if (workplace_admit(place, &slot->job, collection) < 0) {
-        slot->result.exit_status = text_fail(&slot->result.reason,
-                                             "cannot make or enter %s: %s; check --workdir",
-                                             collection->folder.text, strerror(errno));
+        slot->result.exit_status =
+            text_fail(&slot->result.reason, "cannot make or enter %s: %s; check --workdir",
+                      collection->folder.text, strerror(errno));
         return false;
     }
     way_out_check_values(place, &slot->job.values);
@@ -314,8 +310,8 @@ bool slot_read(struct slot *slot, int stream)
         slot->has_written = true;
     } else if (got == 0 || (*fd >= 0 && errno == EPIPE)) {
         if (got < 0)
-            slot->result.exit_status = text_fail(&slot->result.reason,
-                                                 "the process that held its output was killed");
+            slot->result.exit_status =
+                text_fail(&slot->result.reason, "the process that held its output was killed");
         close_end(fd);
         slot->look_us = slot->pid ? NEVER : 0;
     }
@@ -366,9 +362,10 @@ static bool exceeds_memory(struct slot *slot, struct job_processes_memory used)
     const uint64_t limit = slot->place->setup.memory_bytes;
     if (!limit || used.bytes <= limit)
         return false;
-    slot->result.exit_status = text_fail(
-        &slot->result.reason, "used %" PRIu64 " MiB, more than the %" PRIu64 " of --memory%s",
-        used.bytes >> 20, limit >> 20, used.repeats_pages ? repeats : "");
+    slot->result.exit_status =
+        text_fail(&slot->result.reason, "used %" PRIu64 " MiB, more than the %" PRIu64
+                  " of --memory%s", used.bytes >> 20, limit >> 20,
+                  used.repeats_pages ? repeats : "");
     return true;
 }
 
@@ -502,10 +499,10 @@ static void gather_files(struct slot *slot)
         in_place_send(&slot->changes, slot->result.start_us);
     slot->result.is_traceless = result_lacks_program(&slot->result) &&
                                 in_place_is_traceless(".", &slot->job, slot->result.start_us);
-    slot->result.has_written_outside = !result_is_success(&slot->result) &&
-                                       (slot->place->setup.uses_scratch ||
-                                        result_lacks_program(&slot->result)) &&
-                                       way_out_has_changed(slot->place, &slot->job, &slot->result);
+    slot->result.has_written_outside =
+        !result_is_success(&slot->result) &&
+        (slot->place->setup.uses_scratch || result_lacks_program(&slot->result)) &&
+        way_out_has_changed(slot->place, &slot->job, &slot->result);
 }
 
 /* The kernel counts a victim before it sends the signal. Status and signal stay as they are. */
@@ -591,8 +588,8 @@ static void await_leftovers(struct slot *slot, bool has_backlog)
         return;
     }
     if (now >= slot->round_end_us) {
-        const struct job_processes processes = job_processes_count(detached ? detached
-                                                                            : slot->session);
+        const struct job_processes processes =
+            job_processes_count(detached ? detached : slot->session);
         const bool is_at_work = processes.count > 0 && (processes.is_busy || slot->has_written);
         if (!is_at_work || slot->round_count >= LINGER_ROUNDS_MAX) {
             give_up_waiting(slot, &processes, detached != 0);

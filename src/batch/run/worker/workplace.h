@@ -52,9 +52,9 @@ struct workplace {
     unsigned outside_count;   /* of the places outside the copy that were named */
     bool awaits_check;        /* files of the copy may still come */
     bool is_of_agent;         /* it serves tasks, and no jobs: run/copies/agent.h */
-    char here[PATH_BYTES];    /* the worker's working directory */
-    char program[PATH_BYTES]; /* that every job executes; "" = each job names its own */
-    char shell[PATH_BYTES];   /* for scripts, also for files without #! */
+    char here[PATH_BYTES];        /* the worker's working directory */
+    char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */
+    char shell[PATH_BYTES];       /* for scripts, also for files without #! */
     char **environment;
     struct job_environment of_slurm;      /* |environment| points into it too */
     char submit_dir[PATH_BYTES + 32];     /* and to this variable of Slurm; "" = jobs lack it */
