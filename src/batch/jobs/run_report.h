@@ -85,7 +85,7 @@ struct run_job {
     const char *host;
     const char *command;    /* "" for a recent job that ended while nobody looked */
     const char *status;     /* of a failure: "exit status 3", "ValueError: no such model" */
-    const char *last_lines; /* in |failures|: of its errors, else of its output, or its traceback */
+    const char *last_lines; /* in |failures|: of its output and its errors, or its traceback */
 };
 
 struct run_jobs {

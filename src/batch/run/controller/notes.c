@@ -57,8 +57,8 @@ static void tell_srun_size(struct notes *notes, struct display *display, const s
     static const char advice[] =
         "srun gives each task all processors of the job; for N tasks under "
         "--cpus N, write `srun -n N -c 1`";
-    const char *errors = job->has_errors ? strbuf_text(&job->last_output) : "";
-    const char *step = strstr(errors, "srun: error: Unable to create step");
+    const struct strbuf errors = last_output_errors(job);
+    const char *step = strstr(strbuf_text(&errors), "srun: error: Unable to create step");
     if (step && strstr(step, "More processors requested than permitted"))
         notes_tell(notes, display, job->host,
                    &(struct record){.body = rd_init(advice, sizeof(advice) - 1)});
@@ -68,8 +68,8 @@ void notes_tell_refusal(struct notes *notes, struct display *display, const stru
 {
     struct strbuf text = {0};
     tell_srun_size(notes, display, job);
-    enum loader_verdict verdict = loader_judge(job->has_errors ? strbuf_text(&job->last_output)
-                                                               : "");
+    const struct strbuf errors = last_output_errors(job);
+    enum loader_verdict verdict = loader_judge(strbuf_text(&errors));
     if (job->result.signal == SIGILL)
         verdict = LOADER_LACKS_INSTRUCTION;
     if (verdict == LOADER_ACCEPTS)

@@ -41,7 +41,8 @@ struct job {
     uint32_t odd_cuts; /* of all attempts: run/controller/cuts.h */
     struct result result;
     uint64_t result_at_us;     /* when that came, by clock_now_ns(); else 0 */
-    struct strbuf last_output; /* the end of its errors, or else of its output */
+    struct strbuf last_output; /* the end of its output, and then of its errors */
+    size_t printed_end, errors_start; /* in that, if it has errors */
     bool has_errors;
     bool is_in_place;  /* it runs in the run's very folder */
     bool has_kept_files, has_stored_files; /* on its host, by RECORD_KEPT; here */
