@@ -311,7 +311,7 @@ static struct problem *add_for_run(struct problems *problems, enum problem_kind 
 static void find_lost_runs(const struct survey *survey, struct problems *problems)
 {
     ARRAY_EACH(run, survey->runs, survey->run_count) {
-        const bool has_gone = run->is_lost || run->is_interrupted;
+        const bool has_gone = (run->is_lost || run->is_interrupted) && !run->is_loss_dismissed;
         struct problem *problem = has_gone ? add_for_run(problems, PROBLEM_LOST_RUN, run) : NULL;
         if (!problem)
             continue;
@@ -400,7 +400,8 @@ static void describe_causes(const struct surveyed_run *run, struct strbuf *text)
 static void find_failed_jobs(const struct survey *survey, struct problems *problems)
 {
     ARRAY_EACH(run, survey->runs, survey->run_count) {
-        const uint64_t failed = run->is_earlier ? 0 : run->report->failed;
+        const bool is_past = run->is_earlier || run->are_failures_dismissed;
+        const uint64_t failed = is_past ? 0 : run->report->failed;
         struct problem *problem = failed ? add_for_run(problems, PROBLEM_FAILED_JOBS, run) : NULL;
         if (!problem)
             continue;

@@ -62,6 +62,7 @@ struct surveyed_run {
     bool is_lost;                    /* it has gone without a last report */
     bool is_interrupted;             /* it is detached, and has jobs left but no controller */
     bool is_earlier;                 /* another run has started since its end */
+    bool is_loss_dismissed, are_failures_dismissed;
 };
 
 struct survey {

@@ -52,8 +52,8 @@ static enum action_result run_console(const struct word_list *words, bool wants_
 }
 
 /* Writes the result of a spawn as the console would, as text or JSON. */
-static void describe_spawn(int started, const int *tids, int count, bool wants_text,
-                           struct strbuf *output)
+static void describe_spawn(const char *program, int started, const int *tids, int count,
+                           bool wants_text, struct strbuf *output)
 {
     void (*add)(struct strbuf *, const char *, ...) = wants_text ? strbuf_addf : json_addf;
     add(output, wants_text ? "%d successful\n" : "{command:'spawn' successful:%d tasks:[",
@@ -68,7 +68,7 @@ static void describe_spawn(int started, const int *tids, int count, bool wants_t
     if (!wants_text) {
         json_addf(output, "] status:%d}", started == count ? 0 : 1);
         strbuf_addf(output, "\n");
-    } else if (started == 0 && tids[0] == PvmNoFile) {
+    } else if (started == 0 && tids[0] == PvmNoFile && !strchr(program, '/')) {
         strbuf_addf(output, "Daemons do not search PATH; write the path of the program.\n");
     }
 }
@@ -92,7 +92,7 @@ static enum action_result spawn_tasks(struct word_list *words, bool wants_text,
     const int started = pvm_spawn(paths.program, words->words + options.first + 1,
                                   options.flags | PvmNoSpawnParent, paths.where, options.count,
                                   tids);
-    describe_spawn(started, tids, options.count, wants_text, output);
+    describe_spawn(paths.program, started, tids, options.count, wants_text, output);
     mem_free(tids);
     return started == options.count ? ACTION_DONE : ACTION_FAILED;
 }
@@ -133,8 +133,7 @@ enum action_result action_run(struct word_list *words, bool wants_text, struct s
     if (str_equal(words->words[0], "runs"))
         return order_run(words, wants_text, output);
     if (model.is_over) {
-        strbuf_addf(output, !model.tid ? "no daemon is running; `pvm` starts one"
-                                       : "the virtual machine has ended; start `pvm web` again");
+        strbuf_addf(output, "no daemon is running; `pvm` starts one");
         return ACTION_FAILED;
     }
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)

@@ -104,6 +104,9 @@ static bool dismiss_problem(const struct problem *problem)
     case PROBLEM_LOST_HOST:
         dismiss_host(problem->host);
         return true;
+    case PROBLEM_LOST_RUN:
+    case PROBLEM_FAILED_JOBS:
+        return runs_dismiss_problem(problem->run, problem->kind == PROBLEM_LOST_RUN);
     case PROBLEM_FAILED_TASKS:
         for (size_t i = 0; i < problem->tid_count; i++)
             dismiss_task(task_get(problem->tids[i]));

@@ -277,7 +277,7 @@ static void add_host(const struct pvmhostinfo *info)
     model_lock();
     list_push_back(&model.hosts, &host->link);
     model_unlock();
-    thread_start(poll_host, host);
+    machine_thread_start(poll_host, host);
 }
 
 void hosts_discover(void)
@@ -336,6 +336,16 @@ static void forget_old_hosts(void)
         mem_free(host->name);
         mem_free(host);
     }
+}
+
+void hosts_end_all(void)
+{
+    LIST_EACH_ENTRY(struct host, host, &model.hosts, link) {
+        if (!host->end)
+            end_all_but(host, "", "ended");
+        host->end = "deleted";
+    }
+    forget_old_hosts();
 }
 
 void hosts_remove(int tid)

@@ -9,6 +9,8 @@ void hosts_recall_lost(void);
 /* Starts polling the hosts that are new. */
 void hosts_discover(void);
 /* Moves a removed host and its tasks to the history. */
+/* Ends the hosts and tasks of an earlier machine, whose threads have ended. It needs the lock. */
+void hosts_end_all(void);
 void hosts_remove(int tid);
 
 #endif

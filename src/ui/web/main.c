@@ -120,7 +120,7 @@ static void leave_machine(void)
     if (!*own_folder)
         address_remove(&address);
     pvm_exit();
-    printf("The virtual machine has ended for this page, which stays readable until Ctrl-C.\n");
+    printf("The virtual machine has ended. The page stays readable, and shows the next one.\n");
 }
 
 static void take_output(char *room, int room_bytes)
@@ -251,6 +251,7 @@ static int explain_obstacle(const char *obstacle)
 static void watch_machine(void)
 {
     model_lock();
+    hosts_end_all();
     model.is_over = false;
     model.over_s = 0;
     model_unlock();
@@ -260,16 +261,7 @@ static void watch_machine(void)
     hosts_discover();
     waits_start();
     runs_start();
-    thread_start(receive_messages, NULL);
-}
-
-/* A page that began without a daemon shows the first that comes, as after a retry. */
-static void join_late(void)
-{
-    if (enrol_task() != NULL)
-        return;
-    (void)address_claim(&(struct address){0});
-    watch_machine();
+    machine_thread_start(receive_messages, NULL);
 }
 
 /* Listens in the daemon's private directory, or else in a new one. */
@@ -336,7 +328,22 @@ static void show_new_address(bool opens_browser)
 }
 
 enum { FD_SIGNALS, FD_TERMINAL, FD_UNIX, FD_TCP, FDS };
-enum { JOIN_EVERY_MS = 1000 };
+enum { JOIN_EVERY_MS = 1000, HALT_S = 2 /* until a daemon that halts has killed its tasks */ };
+
+/* The page shows the first daemon that comes, after a retry or a halt. A socket in the directory of
+ * the earlier daemon has gone with that. */
+static void join_late(struct pollfd *fds)
+{
+    if ((model.tid && now_s() < model.over_s + HALT_S) || !machine_threads_have_ended() ||
+        enrol_task() != NULL)
+        return;
+    (void)address_claim(&(struct address){0});
+    if (!*own_folder) {
+        close(fds[FD_UNIX].fd);
+        fds[FD_UNIX].fd = listen_unix();
+    }
+    watch_machine();
+}
 
 /* A daemon that halts sends SIGTERM to all its tasks. The page outlives that. */
 static void serve_until_signal(struct pollfd *fds)
@@ -344,9 +351,9 @@ static void serve_until_signal(struct pollfd *fds)
     uint32_t sender;
     char line[256];
     for (;;) {
-        if (!model.tid)
-            join_late();
-        if (poll(fds, FDS, model.tid ? -1 : JOIN_EVERY_MS) < 0)
+        if (model.is_over)
+            join_late(fds);
+        if (poll(fds, FDS, JOIN_EVERY_MS) < 0)
             continue;
         const int number = fds[FD_SIGNALS].revents
                                ? descriptors_take_signal(fds[FD_SIGNALS].fd, &sender)

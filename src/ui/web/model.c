@@ -46,6 +46,35 @@ void thread_start(void *(*function)(void *), void *argument)
     pthread_detach(thread);
 }
 
+struct machine_thread {
+    void *(*function)(void *);
+    void *argument;
+};
+
+static atomic_int machine_thread_count;
+
+static void *run_machine_thread(void *context)
+{
+    const struct machine_thread *thread = context;
+    thread->function(thread->argument);
+    mem_free(context);
+    machine_thread_count--;
+    return NULL;
+}
+
+void machine_thread_start(void *(*function)(void *), void *argument)
+{
+    struct machine_thread *thread = need(mem_alloc(sizeof(*thread)));
+    *thread = (struct machine_thread){function, argument};
+    machine_thread_count++;
+    thread_start(run_machine_thread, thread);
+}
+
+bool machine_threads_have_ended(void)
+{
+    return machine_thread_count == 0;
+}
+
 void replace_text(char **text, const char *value)
 {
     mem_free(*text);

@@ -111,6 +111,10 @@ double now_s(void);
 /* Returns |memory| unless it is NULL. */
 void *need(void *memory);
 void thread_start(void *(*function)(void *), void *argument);
+/* For a thread that ends with the virtual machine. */
+void machine_thread_start(void *(*function)(void *), void *argument);
+/* True once all such threads have ended, so that we may join another machine. */
+bool machine_threads_have_ended(void);
 /* Frees *|text|, and sets it to a copy of |value|, which may be NULL. */
 void replace_text(char **text, const char *value);
 /* Appends all fields but "output" as JSON members. */

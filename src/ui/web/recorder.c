@@ -127,8 +127,13 @@ static void label_task(const struct task *task)
 
 void recorder_init(void)
 {
-    reader = need(trc_reader_create(on_event, NULL));
-    writer = need(trc_writer_create(TRC_TIMELINE, "", ""));
+    if (!reader) {
+        reader = need(trc_reader_create(on_event, NULL));
+        writer = need(trc_writer_create(TRC_TIMELINE, "", ""));
+    }
+    map_fini(&labelled); /* another machine uses the same tids */
+    map_fini(&open_calls);
+    traced_count = 0;
     label_host(model.tid);
 }
 

@@ -33,6 +33,8 @@ struct kept_run {
     bool is_stored;        /* |json| is from its files */
     struct strbuf history; /* JSON: what only its journal tells; empty until that is read */
     char *trouble;         /* with that */
+    /* Until it lives again. */
+    bool is_loss_dismissed, are_failures_dismissed;
     /* A copy of what the rules read, since the viewer changes its report without the lock. */
     struct surveyed_run surveyed;
     struct run_report report;
@@ -124,6 +126,8 @@ static void note_change(struct kept_run *kept, bool has_ended)
     if (!has_ended && !kept->was_live)
         newest_start_s = now_s();
     kept->was_live |= !has_ended;
+    kept->is_loss_dismissed &= has_ended;
+    kept->are_failures_dismissed &= has_ended;
     if (!has_ended)
         kept->ended_s = 0;
     else if (kept->ended_s == 0)
@@ -368,7 +372,12 @@ void runs_leave(void)
 
 void runs_start(void)
 {
-    thread_start(follow_runs, NULL);
+    model_lock();
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link)
+        if (!kept->is_stored && kept->ended_s == 0) /* with an earlier machine */
+            note_change(kept, true);
+    model_unlock();
+    machine_thread_start(follow_runs, NULL);
 }
 
 static void add_state(const struct kept_run *kept, struct strbuf *json)
@@ -410,6 +419,8 @@ struct surveyed_run *runs_survey(size_t *count)
     *count = 0;
     LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
         all[*count] = kept->surveyed;
+        all[*count].is_loss_dismissed = kept->is_loss_dismissed;
+        all[*count].are_failures_dismissed = kept->are_failures_dismissed;
         all[(*count)++].is_earlier = is_earlier(kept);
     }
     return all;
@@ -451,6 +462,16 @@ void runs_keep_last_report(uint64_t id)
     replace_text(&kept->trouble, "");
     note_change(kept, true);
     forget_old_runs();
+}
+
+bool runs_dismiss_problem(uint64_t id, bool is_loss)
+{
+    struct kept_run *kept = find_run(id);
+    if (!kept || kept->ended_s == 0)
+        return false;
+    kept->is_loss_dismissed |= is_loss;
+    kept->are_failures_dismissed |= !is_loss;
+    return true;
 }
 
 bool runs_dismiss(uint64_t id)

@@ -30,6 +30,8 @@ uint64_t runs_running_jobs(void);
 /* Forgets the run |id|. Returns false unless it has ended. */
 bool runs_dismiss(uint64_t id);
 
+/* The same for its loss, or else for its failures. The run stays. */
+bool runs_dismiss_problem(uint64_t id, bool is_loss);
 bool runs_has(uint64_t id);
 bool runs_is_reporting(uint64_t id);
 void runs_forget(uint64_t id);

@@ -227,7 +227,8 @@ void stored_expect(uint64_t id, const char *name)
 void stored_expect_named(const char *name)
 {
     MAP_EACH(struct known_run, run, &known)
-        run->is_wanted |= str_equal(run->name, name) && !runs_is_reporting(run->id);
+        run->is_wanted |= str_has_prefix(name, run->name) && strchr("@", name[strlen(run->name)]) &&
+                          !runs_is_reporting(run->id);
 }
 
 bool stored_look(uint64_t id)

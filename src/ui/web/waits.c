@@ -136,6 +136,6 @@ static void *ask_master(void *unused)
 void waits_start(void)
 {
     for (int i = 0; i < THREADS; i++)
-        thread_start(ask_tasks, NULL);
-    thread_start(ask_master, NULL);
+        machine_thread_start(ask_tasks, NULL);
+    machine_thread_start(ask_master, NULL);
 }

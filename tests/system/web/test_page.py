@@ -112,6 +112,51 @@ def test_a_run_shows_its_progress_and_its_jobs_are_retried_and_cancelled(web, pa
         return store.runs.size})""") == 0, "an answer from before the click brings nothing back"
 
 
+def test_failures_are_shown_whole_and_only_their_warning_is_dismissed(web, page):
+    page.open(web)
+    process = start_run(web, "sweep", r"""until [ -e go ]; do sleep 0.1; done
+        printf '\033[33mslow disk\033[0m\n' >&2; echo no model; exit 3""", "./simulate", ":::",
+                        *range(101))
+    page.see("#runs", "sweep")
+    (web.tmp / "go").touch()
+    process.wait(pvmtest.STEP_LIMIT_S)
+    page.see("#earlier", "finished.*Only the last 100 of 101 failures are listed")
+    page.click("last failure")
+    page.see("#job", "no model\nslow disk$")
+    page.press(ESCAPE)
+    page.click("dismiss")
+    web.until(lambda now: not now["problems"], "the dismissal")
+    page.see("h1", "all well")
+    page.see("#earlier", "101 of them failed")
+
+    page.click("Spawn")
+    page.press("./nosuch" + ENTER)
+    page.see("#dialog-output", "No such file$")
+    page.press(ESCAPE)
+    page.click("Tasks")
+    page.press("/sim")
+    page.call("/refresh")
+    page.see("#tasks-count", "ended")
+    assert page.script("return document.getElementById('filter').value") == "sim"
+
+
+def test_an_order_reaches_its_own_run_beside_a_live_one_of_that_name(web, page):
+    write(web.tmp / "simulate", '#!/bin/sh\necho >>"tries.$1"; [ $1 = wait ] && sleep 3600; exit 1')
+    web.pvm("run", "--detach", "--name", "s", "./simulate", ":::", "old")
+    web.run([web.build.pvm, "runs", "s", "wait"])
+    web.popen([web.build.pvm, "run", "--name", "s", "-j2", "./simulate", ":::", "live", "wait"],
+              stderr=subprocess.DEVNULL)
+    page.open(web)
+    page.see("#runs", "1 of them failed")
+    page.see("#earlier", "1 failed")
+    page.script("document.querySelector('#earlier h2 button').click()")
+    page.see("#earlier", "retry failed")
+    page.script("""[...document.querySelectorAll('#earlier button')]
+        .find(node => node.textContent === 'retry failed').click()""")
+    pvmtest.wait_until(lambda: (web.tmp / "tries.old").read_text() == "\n\n", "the retry")
+    assert (web.tmp / "tries.live").read_text() == "\n"
+
+
 @pytest.mark.full
 def test_a_run_is_paused_and_cancelled_and_a_killed_one_is_lost(web, page):
     def start(name):
@@ -317,11 +362,11 @@ def test_a_host_with_100_mb_queued_needs_a_look(web, browser):
 
 def test_markup_control_characters_and_a_broken_byte_are_text(web, page):
     name = os.fsdecode(b"<img src=x onerror=alert(1)>\xff")
-    web.spawn(write(web.tmp / name, "#!/bin/sh\nprintf '<b>x</b>\\033[1m\\n'; exit 1\n"))
+    web.spawn(write(web.tmp / name, "#!/bin/sh\nprintf '<b>x</b>\\033[31m!\\033[2J\\n'; exit 1\n"))
     page.open(web)
     page.see("#problems", r"<img src=x onerror=alert\(1\)>\ufffd")
     page.click("output")
-    page.see("#panel", r"<b>x</b>␛\[1m")
+    page.see("#panel", r"<b>x</b>!␛\[2J")
     for view in ("Tasks", "Log"):
         page.click(view)
         page.see("main", "<img src")

@@ -45,6 +45,20 @@ def test_the_failures_of_a_run_count_until_another_run_starts(desk):
     desk.end(second)
 
 
+def test_the_page_shows_the_machine_that_follows_a_halt(desk):
+    desk.start().serve()
+    desk.until(lambda now: now["hosts"], "the first machine")
+    desk.sh("pvm halt")
+    desk.until(lambda now: now["over"], "its end")
+    run = desk.begin("pvm run --name next ./hold ::: a")
+    desk.run_until("next", lambda kept: kept["run"]["running"], "its job")
+    now = desk.json("/now")
+    assert not now["over"] and not now["problems"]
+    assert [host["state"] for host in now["hosts"]] == ["deleted", "well"]
+    desk.go()
+    desk.end(run)
+
+
 def test_a_run_reports_why_it_has_excluded_a_host(desk):
     if not fakessh.has_namespaces():
         pytest.skip("no user namespaces")

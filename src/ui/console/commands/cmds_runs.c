@@ -23,6 +23,7 @@
 #include "wire/holders.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@ struct runs_call {
     struct console *console;
     struct viewer *viewer;
     const char *name;     /* as the user typed it */
+    uint64_t id;          /* 0 = any run of that name */
     struct seen_run *run; /* NULL if no run of that name reports */
     int argc;             /* argv[0] is the verb */
     char **argv;
@@ -399,6 +401,40 @@ static int show_one(const struct runs_call *call)
     return 0;
 }
 
+/* NAME@ID, with all digits of the id, means one run whatever others have its name. Cuts the id off,
+ * and returns it; or returns 0. */
+static uint64_t take_id(char *name)
+{
+    enum { ID_DIGITS = 16 };
+    char *mark = strrchr(name, '@');
+    if (!mark || strlen(mark + 1) != ID_DIGITS || strspn(mark + 1, "0123456789abcdef") != ID_DIGITS)
+        return 0;
+    *mark = '\0';
+    return strtoull(mark + 1, NULL, 16);
+}
+
+static bool is_stored(struct console *console, uint64_t id)
+{
+    struct strbuf reports = {0};
+    struct stored_run run;
+    bool is_found = false;
+    call_helper(&(struct runs_call){.console = console}, &reports);
+    for (struct rd in = rd_init(reports.text, reports.length); stored_run_read(&in, &run);)
+        is_found |= run.report.id == id;
+    strbuf_fini(&reports);
+    return is_found;
+}
+
+static struct seen_run *find_reporting(const struct runs_call *call)
+{
+    if (!call->id)
+        return viewer_find(call->viewer, call->name);
+    ARRAY_EACH(run, call->viewer->runs, call->viewer->count)
+        if ((*run)->entry.id == call->id)
+            return *run;
+    return NULL;
+}
+
 /* The look waits for nobody, so that one silent run does not hold up the orders for another. */
 static int act_on_one(struct runs_call *call)
 {
@@ -407,7 +443,8 @@ static int act_on_one(struct runs_call *call)
         return find_verb(call->name) ? explain_order_of_words(call->name)
                                      : explain_no_verb(call->argv[0]);
     const bool can_ask = has_daemon(call->console), needs_detached = verb && !verb->is_order;
-    if (!can_ask || (verb && is_detached(call->name)))
+    if (call->id ? is_stored(call->console, call->id)
+                 : !can_ask || (verb && is_detached(call->name)))
         return act_without_report(call, can_ask, needs_detached);
     const bool is_python = is_python_job(call->console, call->name);
     if (is_python && verb && str_equal(verb->name, "remove"))
@@ -417,7 +454,11 @@ static int act_on_one(struct runs_call *call)
         return act_without_report(call, false, needs_detached);
     if (status < 0)
         return explain_failure(status);
-    call->run = viewer_find(call->viewer, call->name);
+    call->run = find_reporting(call);
+    if (!call->run && call->id) {
+        out_refuse("that run %s has ended; `pvm runs` lists the others", call->name);
+        return 1;
+    }
     if (!call->run && is_python)
         return act_on_ended_python_job(call);
     if (!call->run)
@@ -506,6 +547,7 @@ int command_runs(struct console *console, int argc, char **argv)
         struct runs_call call = {.console = console,
                                  .viewer = &viewer,
                                  .name = argv[1],
+                                 .id = count == 1 ? take_id(argv[1]) : 0,
                                  .argc = argc - 1 - count,
                                  .argv = argv + 1 + count};
         status = count > 1 ? act_on_several(&call, argv + 1, count) : act_on_one(&call);

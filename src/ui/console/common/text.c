@@ -7,6 +7,7 @@
 #include "console/common/out.h"
 
 #include "base/str.h"
+#include "libpvm/private.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -15,12 +16,15 @@
 /* Part of the library's binary interface, though pvm3.h does not declare it. */
 extern int pvm_errno;
 
+#pragma weak pvmi_last_error /* the original's library has only pvm_errno */
+
 const char *pvm_text(int result)
 {
-    const int before = pvm_errno;
-    pvm_errno = result;
+    int *error = pvmi_last_error ? pvmi_last_error() : &pvm_errno;
+    const int before = *error;
+    *error = result;
     const char *text = pvm_strerror();
-    pvm_errno = before;
+    *error = before;
     return text;
 }
 

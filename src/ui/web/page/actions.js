@@ -72,11 +72,23 @@ export const look = id => request("do", {argv: ["look", id]}).catch(() => {});
 const LABELS = new Map([["retry", "retry failed"], ["fetch", "fetch results"],
   ["fetch --all", "fetch all again"]]);
 
+const plainName = (/** @type {Run} */ run) => run.name.replace(/@[0-9a-f]{6}$/, "");
+
+/** The name alone would mean the live one of two runs.
+ * @param {Run} run */
+function addressOf(run) {
+  const name = plainName(run);
+  if (!/^\w/.test(name)) return run.tid;
+  const hasTwin = [...store.runs.values()].some(kept =>
+    kept.id !== run.id && (kept.stored || !kept.ended) && plainName(kept.run) === name);
+  return hasTwin ? `${name}@${run.id}` : name;
+}
+
 /** Only a cancellation asks first.
  * @param {Run} run @param {string} order @param {Job} [job] else it is about the whole run */
 export function orderButton(run, order, job) {
   const label = job ? `${order} job` : LABELS.get(order) || `${order} run`;
-  const argv = ["runs", /^\w/.test(run.name) ? run.name : run.tid, ...order.split(" ")];
+  const argv = ["runs", addressOf(run), ...order.split(" ")];
   if (job) argv.push(`${job.job}`);
   return button(label, () => order === "cancel" ? open(label, () => argv) : runAtOnce(label, argv));
 }

@@ -6,10 +6,13 @@ const LINE_CHARACTERS_MAX = 4000;
 export const byId = (/** @type {string} */ id) =>
   /** @type {HTMLElement} */ (document.getElementById(id));
 
-/** Makes control characters visible, also those that reorder text.
+/** Drops a terminal's codes for colours, in which the reports of runs spell ESC as \x1b. Makes
+ * other control characters visible, also those that reorder text.
  * @param {string} line */
 export function visible(line) {
-  return line.slice(0, LINE_CHARACTERS_MAX).replace(/[\p{Cc}\p{Bidi_Control}]/gu, character => {
+  const plain = line.slice(0, LINE_CHARACTERS_MAX).replace(/(\p{Cc}|\\x1b)\[[\d;:]*[mK]/giu,
+    (code, first) => first === "\x1b" || first.length > 1 ? "" : code);
+  return plain.replace(/[\p{Cc}\p{Bidi_Control}]/gu, character => {
     const code = character.charCodeAt(0);
     if (code < 32) return character === "\t" ? character : String.fromCharCode(0x2400 + code);
     return `\\u{${code.toString(16)}}`;

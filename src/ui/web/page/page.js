@@ -36,6 +36,7 @@ function draw() {
     byId(view).hidden = view !== store.view;
     return button(view[0].toUpperCase() + view.slice(1), () => {
       store.view = view;
+      sessionStorage.setItem("view", view);
       draw();
     }, {"aria-current": `${view === store.view}`});
   }));
@@ -81,7 +82,13 @@ addEventListener("keydown", event => {
 addEventListener("hashchange", () => location.reload());
 addEventListener("redraw", draw);
 addEventListener("resize", draw);
-darkSystem.onchange = filter.oninput = draw;
+darkSystem.onchange = draw;
+filter.oninput = () => {
+  sessionStorage.setItem("filter", filter.value);
+  draw();
+};
+filter.value = sessionStorage.getItem("filter") || "";
+store.view = Object.keys(VIEWS).find(view => view === sessionStorage.getItem("view")) || store.view;
 byId("tools").append(...machineActions, themeButton);
 draw();
 login().then(poll, error =>

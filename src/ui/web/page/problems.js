@@ -13,11 +13,11 @@ const hasEnded = () => store.last.joined && store.last.over > 0;
 
 /** @param {Problem} problem */
 function buttonsOf({kind, key, tasks, run}) {
-  const kept = store.runs.get(run || ""), hide = button("dismiss", () => dismiss(run || key));
+  const kept = store.runs.get(run || ""), hide = button("dismiss", () => dismiss(key));
   if (kept) {
     const last = kind === "failed jobs" ? kept.run.failures.slice(-1) : [];
     return [...last.map(job => button("last failure", () => openJob(kept.id, job))),
-      ...kept.ended ? [hide] : []];
+      ...kept.ended && kind !== "resting host" ? [hide] : []];
   }
   if (kind === "lost host") return [hide];
   if (kind === "failed tasks") return [button("output", () => openPanel(tasks[0])), hide];

@@ -185,10 +185,14 @@ class Card {
     const table = element("table", [element("tr", heads), ...rows.map(job => failureRow(run, job))],
       {"aria-label": `Failed jobs of ${run.name}, the last first`});
     const label = this.listsAll ? "show fewer" : `show ${found.length - FAILURES_AT_FIRST} more`;
-    return found.length <= FAILURES_AT_FIRST ? [table] : [table, button(label, () => {
+    const listed = run.failures.reduce((sum, job) => sum + job.count, 0);
+    const note = listed < run.failed ? [element("p",
+      `Only the last ${number(listed)} of ${number(run.failed)} failures are listed.`,
+      {class: "dim"})] : [];
+    return found.length <= FAILURES_AT_FIRST ? [table, ...note] : [table, button(label, () => {
       this.listsAll = !this.listsAll;
       redraw();
-    }, {class: "link"})];
+    }, {class: "link"}), ...note];
   }
 
   /** @param {KeptRun} kept @param {boolean} isEarly among the cards */
