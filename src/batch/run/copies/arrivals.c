@@ -217,7 +217,7 @@ void arrivals_take(struct arrivals *arrivals, const struct record *record, struc
     if (record->type == RECORD_FILE_BEGIN)
         begin_file(arrivals, record->body, &bytes);
     else
-        record_put(&bytes, record->type, 0, record->body.at, rd_left(&record->body));
+        record_put(&bytes, record->type, record->number, record->body.at, rd_left(&record->body));
     struct spool *spool = arrivals->is_in_end ? &arrivals->ends
                                               : &arrivals->job.streams[STREAM_FILES].spool;
     if (!arrivals->has_gap &&
@@ -289,7 +289,7 @@ static int append_record(void *context, const struct record *record)
         return 0;
     if (record->type == RECORD_FILE_END)
         return end_append(appending);
-    return write_all(appending->fd, record->body.at, rd_left(&record->body));
+    return file_data_append(appending->fd, record);
 }
 
 static void append_ends(struct arrivals *arrivals, struct strbuf *error)

@@ -165,12 +165,12 @@ static int take_record(void *context, const struct record *record)
         file_receiver_fini(receiver);
         return file_note_read(record->body, &receiver->note) ? begin_file(taking) : 0;
     }
-    if (record->type == RECORD_FILE_DATA && rd_left(&record->body) > 0)
+    if (record->type == RECORD_FILE_DATA)
         map_remove(&taking->attempts->empty, path_key(strbuf_text(&receiver->note.name)));
     if (receiver->draft.length == 0)
         return 0;
     if (record->type != RECORD_FILE_END)
-        return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+        return file_receiver_add(receiver, record);
     if (file_receiver_end(receiver) < 0)
         return -1;
     file_receiver_link(receiver);
@@ -225,7 +225,7 @@ static int fail_at_content(void *start_us, const struct record *record)
 {
     struct file_receiver receiver = {.fd = -1};
     const struct file_note *note = &receiver.note;
-    bool is_content = record->type == RECORD_FILE_DATA && rd_left(&record->body) > 0;
+    bool is_content = record->type == RECORD_FILE_DATA;
     if (record->type == RECORD_FILE_BEGIN && file_note_read(record->body, &receiver.note))
         is_content = note->role == FILE_REMOVED ||
                      (!S_ISDIR(note->mode) &&

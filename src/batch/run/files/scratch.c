@@ -655,7 +655,7 @@ void scratch_take(struct scratch *scratch, const struct record *record)
     } else if (receiver->path.length > 0) {
         status = record->type == RECORD_FILE_END
                      ? end_file(scratch)
-                     : file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+                     : file_receiver_add(receiver, record);
     }
     if (status < 0)
         explain_file_failure(scratch);

@@ -6,18 +6,22 @@
 #include "os/inventory.h"
 #include "os/ssh_keys.h"
 #include "run/util/tree.h"
+#include "system/filesystem.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
+enum { STAT_BLOCK_BYTES = 512 };
+
 struct upload {
     struct list link;
     struct strbuf path, following;
     struct file_note note;
     uint64_t job;
-    off_t offset;
+    uint64_t offset;
+    bool is_sparse;
 };
 
 void sender_init(struct sender *sender)
@@ -65,6 +69,7 @@ void sender_add_file(struct sender *sender, const char *path, const struct stat 
     text_addf(&note.name, "%s", name);
     upload->note = note;
     upload->job = job;
+    upload->is_sparse = status->st_blocks * STAT_BLOCK_BYTES < status->st_size;
     text_addf(&upload->path, "%s", path);
     list_push_back(&sender->files, &upload->link);
 }
@@ -159,7 +164,8 @@ uint64_t sender_check(const char *path, struct strbuf *error)
 }
 
 /* The file is opened for each chunk, so that a thousand hosts need no thousand descriptors. */
-static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES])
+static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES],
+                          uint64_t *hole_bytes)
 {
     if (S_ISLNK(upload->note.mode) && upload->offset == 0) {
         const struct strbuf *target = &upload->note.target;
@@ -173,9 +179,15 @@ static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES])
     const int fd = open(upload->path.text, O_RDONLY | O_NONBLOCK);
     if (fd < 0)
         return -1;
-    const uint64_t at = upload->note.start_bytes + (uint64_t)upload->offset;
-    const uint64_t left = upload->note.end_bytes ? upload->note.end_bytes - at : CHUNK_BYTES;
-    const ssize_t got = pread(fd, bytes, (size_t)MIN_OF(left, CHUNK_BYTES), (off_t)at);
+    const uint64_t at = upload->note.start_bytes + upload->offset;
+    const uint64_t left = upload->note.end_bytes ? upload->note.end_bytes - at : UINT64_MAX;
+    uint64_t wanted = CHUNK_BYTES;
+    if (upload->is_sparse)
+        *hole_bytes = filesystem_measure_hole(fd, at, &wanted);
+    *hole_bytes = MIN_OF(*hole_bytes, left);
+    wanted = MIN_OF(wanted, left - *hole_bytes);
+    const ssize_t got = pread(fd, bytes, (size_t)MIN_OF(wanted, CHUNK_BYTES),
+                              (off_t)(at + *hole_bytes));
     close(fd);
     return got;
 }
@@ -183,13 +195,14 @@ static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES])
 static void send_chunk(struct sender *sender, struct upload *upload, struct strbuf *error)
 {
     char bytes[CHUNK_BYTES];
-    const ssize_t got = read_chunk(upload, bytes);
+    uint64_t hole_bytes = 0;
+    const ssize_t got = read_chunk(upload, bytes, &hole_bytes);
     if (got >= 0 && upload->offset == 0)
         file_note_put(&sender->batch, upload->job, &upload->note);
-    if (got > 0) {
-        record_put(&sender->batch, RECORD_FILE_DATA, 0, bytes, (size_t)got);
+    if (got > 0 || (got == 0 && hole_bytes > 0)) {
+        record_put(&sender->batch, RECORD_FILE_DATA, hole_bytes, bytes, (size_t)got);
         sender->unacknowledged_bytes += (size_t)got;
-        upload->offset += got;
+        upload->offset += hole_bytes + (uint64_t)got;
         return;
     }
     const bool may_vanish = upload->note.role == FILE_MATCHED || upload->note.may_vanish;

@@ -137,7 +137,7 @@ static int take_file_record(struct standby_copy *copy, const struct record *reco
     struct file_receiver *receiver = &copy->receiver;
     char path[PATH_BYTES];
     if (record->type == RECORD_FILE_DATA)
-        return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+        return file_receiver_add(receiver, record);
     if (record->type == RECORD_FILE_END) {
         const bool is_stored = file_receiver_end(receiver) == 0 &&
                                file_sync(strbuf_text(&receiver->draft)) == 0;

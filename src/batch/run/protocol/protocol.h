@@ -63,7 +63,8 @@ enum record_type {
     RECORD_PROBE = 1,  /* -; the names of run/util/folder.h */
     RECORD_SETUP,      /* -; struct setup */
     RECORD_FILE_BEGIN, /* job, or 0 for all; struct file_note */
-    RECORD_FILE_DATA,  /* -; the next bytes of a file, or the target of a link */
+    RECORD_FILE_DATA,  /* the length of a hole before them; the next bytes of a file, or the target
+                          of a link */
     RECORD_FILE_END,
     RECORD_CHECK,   /* 1 if ROOM may ask for a new inventory. All is sent: answer READY or UNFIT */
     RECORD_JOB,     /* job; its values */

@@ -42,11 +42,21 @@ int file_receiver_begin(struct file_receiver *receiver, const char *path)
     return receiver->fd < 0 ? -1 : 0;
 }
 
-int file_receiver_add(struct file_receiver *receiver, const void *bytes, size_t length)
+int file_data_append(int fd, const struct record *data)
+{
+    if (data->number > 0) {
+        const off_t end = lseek(fd, (off_t)data->number, SEEK_END);
+        if (end < 0 || ftruncate(fd, end) < 0)
+            return -1;
+    }
+    return write_all(fd, data->body.at, rd_left(&data->body));
+}
+
+int file_receiver_add(struct file_receiver *receiver, const struct record *data)
 {
     if (S_ISLNK(receiver->note.mode))
-        text_add(&receiver->target, bytes, length);
-    return receiver->fd >= 0 ? write_all(receiver->fd, bytes, length) : 0;
+        text_add_rest(&receiver->target, data->body);
+    return receiver->fd >= 0 ? file_data_append(receiver->fd, data) : 0;
 }
 
 int file_receiver_end(struct file_receiver *receiver)

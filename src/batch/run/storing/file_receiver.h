@@ -16,7 +16,8 @@ struct file_receiver {
 
 /* Makes the folders that lead to |path|. A folder is complete with this call. */
 int file_receiver_begin(struct file_receiver *receiver, const char *path);
-int file_receiver_add(struct file_receiver *receiver, const void *bytes, size_t length);
+/* Takes a RECORD_FILE_DATA. */
+int file_receiver_add(struct file_receiver *receiver, const struct record *data);
 int file_receiver_end(struct file_receiver *receiver);
 /* After the end: makes the draft a hard link, if the file that its note names has come before. */
 void file_receiver_link(const struct file_receiver *receiver);
@@ -40,6 +41,8 @@ bool file_receiver_is_draft(const char *path);
 /* Removes the draft, and leaves |receiver| ready for the next. */
 void file_receiver_fini(struct file_receiver *receiver);
 
+/* Appends the hole and the bytes of a RECORD_FILE_DATA to the file |fd|. */
+int file_data_append(int fd, const struct record *data);
 /* Makes |path| a name of the file |other|. False if they differ, or the disk has no hard links. */
 bool files_join(const char *path, const char *other);
 /* Gives each record in the |spool| of a STREAM_FILES to |take|, until that fails. */

@@ -128,7 +128,7 @@ static int take_record(struct unpacking *unpacking, const struct record *record)
         return 0;
     if (record->type == RECORD_FILE_END)
         return end_file(unpacking);
-    return file_receiver_add(receiver, record->body.at, rd_left(&record->body));
+    return file_receiver_add(receiver, record);
 }
 
 static void make_links(const struct unpacking *unpacking)

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/each.h"
 
+#include <errno.h>
 #include <link.h>
 #include <stdint.h>
 #include <sys/ioctl.h>
@@ -87,6 +88,16 @@ bool filesystem_has_ctime(const char *path)
 bool filesystem_clone(int from_fd, int to_fd)
 {
     return ioctl(to_fd, CLONE_FILE, from_fd) == 0;
+}
+
+uint64_t filesystem_measure_hole(int fd, uint64_t offset, uint64_t *data_bytes)
+{
+    off_t begin = lseek(fd, (off_t)offset, SEEK_DATA);
+    if (begin < 0 && errno == ENXIO)
+        begin = lseek(fd, 0, SEEK_END);
+    const off_t end = begin < 0 ? -1 : lseek(fd, begin, SEEK_HOLE);
+    *data_bytes = end > begin ? (uint64_t)(end - begin) : UINT64_MAX;
+    return begin > (off_t)offset ? (uint64_t)begin - offset : 0;
 }
 
 static int pin_object(struct dl_phdr_info *object, size_t size_bytes, void *context)

@@ -33,6 +33,12 @@ bool filesystem_clone(int from_fd, int to_fd)
     return false;
 }
 
+uint64_t filesystem_measure_hole(int fd, uint64_t offset, uint64_t *data_bytes)
+{
+    *data_bytes = UINT64_MAX;
+    return 0;
+}
+
 void filesystem_pin_code(void)
 {
 }
