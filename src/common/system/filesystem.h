@@ -20,7 +20,7 @@ bool filesystem_has_ctime(const char *path);
 /* Makes the empty file |to_fd| a reflink: it shares the blocks of |from_fd| until one of the two is
  * written. False if the file system cannot do that. */
 bool filesystem_clone(int from_fd, int to_fd);
-/* Returns the length of the hole at |offset| of a sparse file, or 0. Sets |data_bytes| to the length
+/* Returns the length of the hole at |offset| of a sparse file, or 0. Sets |data_bytes| to that
  * of the data that follow, or to UINT64_MAX if that is not known. It moves the position of |fd|. */
 uint64_t filesystem_measure_hole(int fd, uint64_t offset, uint64_t *data_bytes);
 /* Reads this program and its libraries whole if they are remote, and locks them in memory as far as

@@ -341,7 +341,6 @@ void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *e
                                    .is_checkpoint = origin->has_checkpoints,
                                    .kinship = find_kinship,
                                    .note_contest = origin->sorts_versions ? note_contest : NULL,
-                                   .hides_equal = arrivals->has_known_opens,
                                    .context = arrivals};
     arrivals->overwrites &= origin->is_aborted; /* then it holds for the later changes too */
     if (!arrivals->has_gap && arrivals->overwrites)

@@ -47,7 +47,6 @@ struct arrivals {
     struct map own;             /* path_key() of a path here -> the state that it has stored */
     struct map aliases;         /* path_key() of a name in the copy -> its other name here */
     struct map named;           /* the same for the files that were stored under their names */
-    bool has_known_opens;       /* its site reports them all */
     struct strbuf clashes;      /* word list: the names that another computer has changed too */
     struct strbuf names;        /* word list: of this return; the caller empties it */
     struct map again;           /* the same for the |source| of the files that must come whole */

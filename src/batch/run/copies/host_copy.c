@@ -88,7 +88,6 @@ bool host_copy_ask_report(struct host_copy *copy)
 static void take_report(struct host_copy *copy, struct rd body)
 {
     site_report_take(&copy->report, body, copy->asked_us);
-    copy->arrivals.has_known_opens = copy->report.task_count > 0 && copy->report.is_complete;
     copy->is_busy &= !copy->awaits_report;
     copy->awaits_report = false;
 }

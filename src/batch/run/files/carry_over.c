@@ -95,7 +95,7 @@ static int begin_file(struct taking *taking)
     const struct file_note *note = &taking->receiver.note;
     const char *name = note->name.text;
     char path[PATH_BYTES];
-    if (*name == '/' || note->source || note->role == FILE_UNCHANGED ||
+    if (*name == '/' || note->source || note->role == FILE_UNCHANGED || note->role == FILE_USED ||
         ignore_lies_in_version_control(name) || plan_is_log(plan, name))
         return 0;
     words_add(&taking->attempts->names, name);

@@ -653,9 +653,8 @@ void scratch_take(struct scratch *scratch, const struct record *record)
         scratch->receiving_job = record->number;
         status = file_note_read(record->body, &receiver->note) ? begin_file(scratch) : -1;
     } else if (receiver->path.length > 0) {
-        status = record->type == RECORD_FILE_END
-                     ? end_file(scratch)
-                     : file_receiver_add(receiver, record);
+        status = record->type == RECORD_FILE_END ? end_file(scratch)
+                                                 : file_receiver_add(receiver, record);
     }
     if (status < 0)
         explain_file_failure(scratch);

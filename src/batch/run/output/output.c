@@ -6,11 +6,16 @@
 #include "run/output/results.h"
 #include "run/storing/replaced.h"
 #include "run/storing/returned.h"
+#include "run/storing/write_log.h"
+#include "run/util/folder_state.h"
+#include "run/util/tree.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
+
+enum { TOLD_CONFLICTS_MAX = 10 };
 
 bool output_has_order(const struct output *output)
 {
@@ -47,17 +52,35 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
     replaced_blame_backups(failure, output->error);
 }
 
+/* Frees the word list. */
+static void tell_conflicts(struct output *output, struct strbuf *conflicts)
+{
+    WORDS_EACH(conflict, conflicts) {
+        if (++output->conflict_count <= TOLD_CONFLICTS_MAX)
+            display_say(output->display, "%s", conflict);
+        else
+            replaced_add_line(0, "warnings", conflict);
+    }
+    strbuf_fini(conflicts);
+}
+
 void output_store_files(struct output *output, struct job *job, enum attempt_fate fate,
                         struct strbuf *error)
 {
+    struct strbuf conflicts = {0};
     if (job->streams[STREAM_FILES].has_gap)
         return;
-    returned_store(
+    const bool has_conflict = returned_store(
         &(struct destination){&output->spools, &output->committer.syncs, output->display, error,
+                              &conflicts, &output->options->per_host,
                               .is_resumed = resume_goes_on(&output->resume) || job->is_retried,
                               .fate = fate},
         job);
     job->has_stored_files = error->length == 0;
+    output->has_unlogged_success |= fate != FATE_COUNTS && result_is_success(&job->result);
+    if (has_conflict && fate == FATE_COUNTS && result_is_success(&job->result))
+        job->result.exit_status = text_fail(&job->result.reason, "its files conflict with others");
+    tell_conflicts(output, &conflicts);
 }
 
 void output_commit(struct output *output, struct job *job)
@@ -113,9 +136,33 @@ static void choose_committer(struct output *output)
         sync_batch_watch(&committer->syncs, *fd);
 }
 
+/* What says that jobs are done, or NULL. */
+static const char *record_of_jobs(const struct options *options)
+{
+    return options->log ? options->log : options->results;
+}
+
+static bool locate_write_log(const void *options, bool makes, char path[PATH_BYTES])
+{
+    char folder[PATH_BYTES];
+    if (!(makes ? folder_state_make : folder_state_find)(".", FOLDER_STATE_APPENDS, folder))
+        return false;
+    path_format(path, "%s/%016" PRIx64, folder, path_key(record_of_jobs(options)));
+    return true;
+}
+
+static void open_write_log(struct output *output, bool continues)
+{
+    struct strbuf doubts = {0};
+    write_log_open((struct write_log_setup){locate_write_log, output->options, continues}, &doubts);
+    tell_conflicts(output, &doubts);
+}
+
 int output_open(struct output *output)
 {
     const struct options *options = output->options;
+    const bool continues = options->resumes && record_of_jobs(options) &&
+                           file_mode(record_of_jobs(options));
     output->printer = (struct printer){.options = options,
                                        .display = output->display,
                                        .committer = &output->committer,
@@ -149,6 +196,8 @@ int output_open(struct output *output)
         display_say(output->display, "%s", output->log.remark.text);
     if (output->error->length == 0 && !options->is_dry)
         choose_committer(output);
+    if (output->committer.kind == COMMITTER_PROCESS)
+        open_write_log(output, continues);
     return text_status(output->error);
 }
 
@@ -162,11 +211,28 @@ void output_cut_rest(struct output *output)
         fail_to_write(output->error, output->table.path);
 }
 
+static void fail_for_conflicts(struct output *output)
+{
+    char list[PATH_BYTES];
+    if (output->conflict_count > TOLD_CONFLICTS_MAX)
+        text_fail(output->error,
+                  "the results are wrong because of %" PRIu64 " conflicts over files; see above, "
+                  "and %s",
+                  output->conflict_count, replaced_list_path(0, "warnings", list));
+    else if (output->conflict_count > 0)
+        text_fail(output->error, "the results are wrong because of %s over a file; see above",
+                  output->conflict_count > 1 ? "conflicts" : "a conflict");
+}
+
+/* The write log stays while a job may run again whose appends are stored. */
 void output_close(struct output *output)
 {
     if (!output->is_open)
         return;
     committer_close(&output->committer);
+    fail_for_conflicts(output);
+    if (!output->rewrites)
+        write_log_close(output->error->length == 0 && !output->has_unlogged_success);
     joblog_close(&output->log);
     results_table_close(&output->table);
     resume_close(&output->resume);

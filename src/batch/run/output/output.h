@@ -23,20 +23,24 @@ struct output {
     struct printer printer;
     struct results_table table;
     struct resume resume;
+    uint64_t conflict_count;   /* of run/storing/writers.h */
+    bool has_unlogged_success; /* its files are stored, but it will run again */
 };
 
 /* The first three members are set, and perhaps the next two. 0 or -1. */
 int output_open(struct output *output);
 /* After a rewrite has caught up: commits it, and cuts off what log and table have beyond it. */
 void output_cut_rest(struct output *output);
-/* Follows output_open(), also after its failure. Without that call it does nothing. */
+/* Follows output_open(), also after its failure. Without that call it does nothing. Sets the error
+ * if jobs have conflicted over a file. */
 void output_close(struct output *output);
 /* True if the results follow each other, so that -k matters. */
 bool output_has_order(const struct output *output);
 void output_take(struct output *output, struct job *job, uint32_t stream, const char *bytes,
                  size_t length);
 void output_commit(struct output *output, struct job *job);
-/* The part of that which stores the returned files (run/storing/returned.h). */
+/* The part of that which stores the returned files (run/storing/returned.h). A job that has
+ * succeeded fails if they conflict with those of another, so that --resume does not hide that. */
 void output_store_files(struct output *output, struct job *job, enum attempt_fate fate,
                         struct strbuf *error);
 /* Forgets the output of the job's latest attempt. */

@@ -129,13 +129,18 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     wr_u8(&wr, note->is_common);
     write_text(&wr, &note->name);
     wr_u8(&wr, note->is_in_place);
-    if (note->sent_mode || note->linked.length > 0 || digest_is_known(note->start_digest)) {
+    const bool has_start = digest_is_known(note->start_digest) || note->uses;
+    if (note->sent_mode || note->linked.length > 0 || has_start) {
         wr_u32(&wr, note->sent_mode);
         write_text(&wr, &note->linked);
     }
-    if (digest_is_known(note->start_digest)) {
+    if (has_start) {
         wr_u64(&wr, note->start_bytes);
         digest_write(&wr, note->start_digest);
+    }
+    if (note->uses) {
+        wr_u8(&wr, (uint8_t)note->uses);
+        wr_u64(&wr, note->sent_bytes);
     }
     record_put_written(batch, RECORD_FILE_BEGIN, job, &wr);
 }
@@ -156,5 +161,7 @@ bool file_note_read(struct rd body, struct file_note *note)
         read_text(&body, &note->linked);
     note->start_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
     note->start_digest = rd_left(&body) > 0 ? digest_read(&body) : (struct digest){0};
-    return rd_ok(&body) && note->role <= FILE_REMOVED && note->name.length > 0;
+    note->uses = rd_left(&body) > 0 ? rd_u8(&body) : 0;
+    note->sent_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
+    return rd_ok(&body) && note->role <= FILE_USED && note->name.length > 0;
 }

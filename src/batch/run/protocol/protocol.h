@@ -235,7 +235,20 @@ enum file_role {
     FILE_MATCHED,   /* by its pattern or folder, so it may be another job's */
     FILE_UNCHANGED, /* either, but as it was sent */
     FILE_NEW,       /* without --return */
-    FILE_REMOVED    /* from a copy of the folder; it travels as an empty folder */
+    FILE_REMOVED,   /* from a copy of the folder; it travels as an empty folder */
+    FILE_USED       /* changed in the user's directory itself; it travels likewise */
+};
+
+/* How a job has used a file that it changed or removed. Journals store these numbers. */
+enum use_flag {
+    USE_CHANGES = 1, /* is set along with any other */
+    USE_APPENDS = 2,
+    USE_REPLACES = 4, /* it has emptied or removed the file, or renamed another onto it */
+    USE_READS = 8,    /* before it replaced the file */
+    USE_MISSES = 16,  /* it has looked for the file in vain before it created it */
+    USE_FINDS = 32,   /* it has asked for the file's status before it changed it */
+    USE_CLAIMS = 64,  /* it has created the file exclusively */
+    USE_LOCKS = 128
 };
 
 /* As |sent_mtime_ns|: the job had the folder without its files, so this replaces none. */
@@ -250,6 +263,8 @@ struct file_note {
     /* On the way back. */
     uint64_t source;        /* a hash of its path on the host; 0 = in the job's own tree */
     uint64_t sent_mtime_ns; /* of the file that the job found under this name; 0 = none */
+    uint64_t sent_bytes;    /* the size of that file; only with |uses| */
+    unsigned uses;          /* enum use_flag; 0 = not watched, or the contents are as sent */
     struct strbuf target;   /* of a link, if the sender is not to read that itself */
     bool is_common;         /* --return gives all jobs this name */
     bool is_in_place;       /* the job has written it where it belongs */

@@ -7,8 +7,10 @@
 #include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
+#include "run/storing/appending.h"
 #include "run/storing/placement_facts.h"
 #include "run/storing/result_log.h"
+#include "run/storing/writers.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
@@ -38,7 +40,7 @@ static const struct {
 /* These last as long as the process. */
 static struct stored_files stored;
 static struct {
-    uint64_t counts[TELL_COUNT], equal_change_count, removal_count, repository_count;
+    uint64_t counts[TELL_COUNT], removal_count, repository_count;
     /* By job: a word list of the backups of the files that its failed attempts have replaced. */
     struct map displaced;
 } news;
@@ -134,17 +136,6 @@ static void remark_on_file(const struct unpacking *unpacking, uint64_t *count, c
         display_remark(unpacking->to->display,
                        path_format(text, "%s wrote %s on %s%s", author_of(unpacking),
                                    unpacking->receiver.note.name.text, unpacking->job->host, rest));
-}
-
-/* Each old file that the tasks of two hosts have changed alike gets a warning. */
-static void tell_equal(const struct unpacking *unpacking)
-{
-    static const char rest[] = " as it is here already; equal files are stored once, so if jobs "
-                               "append to that file, give each job a name of its own";
-    if (unpacking->to->kinship && unpacking->receiver.note.sent_mtime_ns)
-        warn_of_file(unpacking, &news.equal_change_count, "%s", rest);
-    else
-        remark_on_file(unpacking, &news.counts[TELL_EQUAL], rest);
 }
 
 static void tell_beside(const struct unpacking *unpacking, enum placement_message message)
@@ -338,8 +329,6 @@ static void adopt_equal(const struct unpacking *unpacking, struct placement_deci
         keyset_add(&stored.confirmed, file_stamp(&unpacking->ours));
     if (decision.action == PLACEMENT_TOUCH)
         file_receiver_touch(&unpacking->receiver);
-    if (decision.message == TELL_EQUAL && !unpacking->to->hides_equal)
-        tell_equal(unpacking);
 }
 
 static int carry_out(struct unpacking *unpacking, const struct placement_facts *facts,
@@ -359,8 +348,15 @@ static int carry_out(struct unpacking *unpacking, const struct placement_facts *
     return store_beside(unpacking, decision.message);
 }
 
-/* |is_rewritten| if ours stands for the draft, and is an earlier failure's file. */
-static void note_stored(struct unpacking *unpacking, bool is_rewritten)
+/* How the stored file relates to the draft, if it is not that file itself. */
+enum likeness {
+    LIKE_EQUAL,     /* it was there already */
+    LIKE_REWRITTEN, /* the same, and it is an earlier failure's file */
+    LIKE_APPENDED,  /* it has become equal by the job's appends */
+    LIKE_JOINED     /* it has these, and also what others have written */
+};
+
+static void note_stored(struct unpacking *unpacking, enum likeness likeness)
 {
     const struct destination *to = unpacking->to;
     const bool has_name = unpacking->other.length == 0;
@@ -373,35 +369,80 @@ static void note_stored(struct unpacking *unpacking, bool is_rewritten)
         keyset_add(&stored.names_by_job, job_key(job, name));
     if (lstat(path, &status) < 0)
         return;
-    const bool is_draft = status.st_ino == unpacking->theirs.st_ino;
+    const bool is_draft = status.st_ino == unpacking->theirs.st_ino || likeness == LIKE_APPENDED;
     const uint64_t size_bytes = (uint64_t)MIN_OF(status.st_size, unpacking->theirs.st_size);
     keyset_add(&stored.states, file_stamp(&status));
     if (has_name)
         keyset_add(&stored.states_by_job, hash_number(file_stamp(&status), job));
+    if (likeness >= LIKE_APPENDED) {
+        keyset_add(&stored.inodes, inode_key(&status));
+        keyset_add(&stored.joined_by_job, job_key(job, name));
+    }
     if (to->note)
         to->note(to->context, &(struct returned_file){job, job_key(job, name), size_bytes, path,
-                                                      name, is_draft});
-    if (!unpacking->has_succeeded && has_name && (is_draft || is_rewritten)) {
+                                                      name, is_draft, likeness == LIKE_JOINED});
+    if (!unpacking->has_succeeded && has_name && (is_draft || likeness == LIKE_REWRITTEN)) {
         mark_failed(unpacking, &status);
         failed_files_add(&unpacking->failed, path);
     }
 }
 
+static int store_by_facts(struct unpacking *unpacking, const struct placement_facts *facts)
+{
+    const struct placement_decision decision = placement_decide(facts);
+    if (decision.action == PLACEMENT_TOUCH || decision.action == PLACEMENT_BOTH)
+        result_log_add_name(unpacking->receiver.path.text);
+    if (carry_out(unpacking, facts, decision) < 0)
+        return -1;
+    const bool is_rewritten = decision.action == PLACEMENT_TOUCH &&
+                              placement_is_own_failure(unpacking, &unpacking->ours);
+    if (!facts->is_leftover)
+        note_stored(unpacking, is_rewritten ? LIKE_REWRITTEN : LIKE_EQUAL);
+    return 0;
+}
+
+static int store_appended(struct unpacking *unpacking)
+{
+    const enum appended outcome = appending_join(unpacking);
+    if (outcome == APPENDED_NOT)
+        return -1;
+    note_stored(unpacking, outcome == APPENDED_ALONE ? LIKE_APPENDED : LIKE_JOINED);
+    return 0;
+}
+
+static int store_conflicting(struct unpacking *unpacking)
+{
+    keyset_add(&stored.inodes, inode_key(&unpacking->theirs));
+    if (offer_beside(unpacking) < 0)
+        return -1;
+    note_stored(unpacking, LIKE_EQUAL);
+    return 0;
+}
+
+/* If ours is open, or has changed at the last moment, theirs does not get the name after all. */
 int placement_store(struct unpacking *unpacking)
 {
     text_cut(&unpacking->other, 0);
     if (lstat(unpacking->receiver.draft.text, &unpacking->theirs) < 0)
         return -1;
     const struct placement_facts facts = placement_gather(unpacking);
-    const struct placement_decision decision = placement_decide(&facts);
+    struct writers_facts writers = writers_gather(unpacking, &facts);
+    enum writers_verdict verdict = writers_decide(&writers);
+    int status;
     result_log_add_file(&unpacking->theirs);
-    if (decision.action == PLACEMENT_TOUCH || decision.action == PLACEMENT_BOTH)
-        result_log_add_name(unpacking->receiver.path.text);
-    if (carry_out(unpacking, &facts, decision) < 0)
+    if (verdict == WRITERS_JOIN)
+        status = store_appended(unpacking);
+    else if (verdict == WRITERS_CONFLICT)
+        status = store_conflicting(unpacking);
+    else
+        status = store_by_facts(unpacking, &facts);
+    if (status < 0)
         return -1;
-    if (!facts.is_leftover)
-        note_stored(unpacking, decision.action == PLACEMENT_TOUCH &&
-                                   placement_is_own_failure(unpacking, &unpacking->ours));
+    if (unpacking->other.length > 0 && writers_knows_ours(&writers) && !facts.is_contested) {
+        writers.ours = OURS_UNKNOWN;
+        verdict = writers_decide(&writers) == WRITERS_USUAL ? verdict : WRITERS_CONFLICT;
+    }
+    writers_note(unpacking, &writers, verdict);
     return 0;
 }
 
@@ -438,13 +479,19 @@ void placement_remove(struct unpacking *unpacking)
     struct stat ours;
     struct replacement removal = {.kind = REPLACED_REMOVED, .path = note->name.text, .seen = &ours};
     const char *cause = NULL;
-    if (*removal.path == '/' || lstat(removal.path, &ours) < 0)
+    if (*removal.path == '/')
         return;
+    if (lstat(removal.path, &ours) < 0) {
+        writers_judge_removal(unpacking, OURS_ABSENT);
+        return;
+    }
     result_log_add_name(removal.path);
     if (placement_kinship(unpacking, &ours) == KIN_SYNCED)
         removal.kind = REPLACED_SYNCED;
     const bool has_changed = file_mtime_ns(&ours) != note->sent_mtime_ns &&
                              !placement_is_own_failure(unpacking, &ours);
+    if (writers_judge_removal(unpacking, has_changed ? OURS_UNKNOWN : OURS_AS_SENT))
+        return;
     if ((note->linked.length == 0 && is_behind_link(removal.path)) ||
         (S_ISLNK(ours.st_mode) && has_changed))
         cause = "a link leads to it here";
@@ -571,6 +618,8 @@ bool placement_has_file(const struct stat *status)
 bool placement_has_clash(uint64_t job, const char *name)
 {
     struct stat status;
+    if (keyset_has(&stored.joined_by_job, job_key(job, name)))
+        return false;
     return !keyset_has(&stored.names_by_job, job_key(job, name)) ||
            (lstat(name, &status) == 0 && placement_has_file(&status) &&
             !keyset_has(&stored.states_by_job, hash_number(file_stamp(&status), job)));

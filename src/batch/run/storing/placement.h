@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Puts each file of a job where run/storing/placement_rule.h decides.
+/* Puts each file of a job where run/storing/writers_rule.h and placement_rule.h decide.
  * The calls concern the file in |receiver|. Those with a number return -1 with errno on failure. */
 #ifndef RUN_STORING_PLACEMENT_H
 #define RUN_STORING_PLACEMENT_H
@@ -24,7 +24,8 @@ void placement_remove(struct unpacking *unpacking);
 bool placement_has_name(const char *name);
 /* True if it has stored this very file, in this state. */
 bool placement_has_file(const struct stat *status);
-/* True if the file that |job| wrote as |name| has not got that name, or lost it to another job. */
+/* True if the file that |job| wrote as |name| has not got that name, or lost it to another job.
+ * Appends that were joined have their name. */
 bool placement_has_clash(uint64_t job, const char *name);
 
 #endif

@@ -280,7 +280,6 @@ struct placement_facts placement_gather(struct unpacking *unpacking)
         .is_misfit = is_misfit(unpacking),
         .is_leftover = is_empty && unpacking->to->fate == FATE_MOVED &&
                        failed_files_is_written(job->result.start_us, note->mtime_ns),
-        .may_be_appended = !is_empty && note->role != FILE_MATCHED,
         .has_succeeded = unpacking->has_succeeded,
         .is_repeated = job->binding.attempt > 1 || job->is_retried,
         .is_detached = unpacking->to->detached_us != 0,

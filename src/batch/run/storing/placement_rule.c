@@ -14,15 +14,11 @@ static struct placement_decision take_name(enum replaced_kind backup,
     return (struct placement_decision){PLACEMENT_NAME, backup, message};
 }
 
-/* Ours gets the time that it would have on one computer. Two jobs that append equal lines to their
- * copies look like two that write an equal file, so that case is told. */
+/* Ours gets the time that it would have on one computer. */
 static struct placement_decision decide_equal(const struct placement_facts *facts)
 {
-    if (facts->is_newer)
-        return keep_ours(PLACEMENT_DROP, TELL_NOTHING);
-    if (facts->is_jobs_own || !facts->is_recent)
-        return keep_ours(PLACEMENT_TOUCH, TELL_NOTHING);
-    return keep_ours(PLACEMENT_DROP, facts->may_be_appended ? TELL_EQUAL : TELL_NOTHING);
+    const bool gets_time = !facts->is_newer && (facts->is_jobs_own || !facts->is_recent);
+    return keep_ours(gets_time ? PLACEMENT_TOUCH : PLACEMENT_DROP, TELL_NOTHING);
 }
 
 /* Both our file and the job's have changed. Returns true if the job's gets the name, and ours

@@ -38,7 +38,6 @@ struct placement_facts {
     bool is_withheld;  /* the job's copy lacked ours */
     bool is_misfit;    /* it is a journal, and another job has changed its database */
     bool is_leftover;  /* it is empty, and the job is repeated on another host */
-    bool may_be_appended;
     bool has_returned; /* a file of this name has come back before */
     /* Of the job and its run. */
     bool has_succeeded;
@@ -57,9 +56,7 @@ enum placement_action {
 
 enum placement_message {
     TELL_NOTHING,
-    /* Remarks. */
-    TELL_EQUAL,
-    TELL_UNSEEN,
+    TELL_UNSEEN, /* a remark */
     /* Warnings. */
     TELL_DISPLACED,
     TELL_BOTH_CHANGED,

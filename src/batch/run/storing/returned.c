@@ -9,6 +9,8 @@
 #include "run/storing/backup_expiry.h"
 #include "run/storing/folder_modes.h"
 #include "run/storing/placement_facts.h"
+#include "run/storing/write_log.h"
+#include "run/storing/writers.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -59,6 +61,10 @@ static int begin_file(struct unpacking *unpacking)
 {
     struct file_receiver *receiver = &unpacking->receiver;
     char path[PATH_BYTES];
+    if (receiver->note.role == FILE_USED) {
+        writers_judge_in_place(unpacking);
+        return 0;
+    }
     if (receiver->note.role == FILE_REMOVED && unpacking->to->fate != FATE_SUPERSEDED) {
         defer_file(unpacking);
         return 0;
@@ -146,7 +152,7 @@ static int take_or_fail(void *context, const struct record *record)
     return take_record(unpacking, record) < 0 ? fail_to_store(unpacking) : 0;
 }
 
-void returned_store(const struct destination *to, const struct job *job)
+bool returned_store(const struct destination *to, const struct job *job)
 {
     struct unpacking unpacking = {.job = job,
                                   .to = to,
@@ -155,7 +161,7 @@ void returned_store(const struct destination *to, const struct job *job)
                                   .has_succeeded = result_is_success(&job->result) &&
                                                    to->fate != FATE_SUPERSEDED};
     if (to->error->length > 0)
-        return;
+        return false;
     backup_expiry_run_daily();
     failed_files_open(&unpacking.failed, unpacking.options, job, to->detached_us);
     placement_begin(&unpacking);
@@ -165,6 +171,8 @@ void returned_store(const struct destination *to, const struct job *job)
     store_waiting(&unpacking);
     make_links(&unpacking);
     placement_end(&unpacking);
+    if (write_log_path())
+        words_add(&to->syncs->paths, write_log_path());
     failed_files_store(&unpacking.failed, unpacking.has_succeeded);
     failed_files_close(&unpacking.failed);
     file_receiver_fini(&unpacking.receiver);
@@ -175,4 +183,5 @@ void returned_store(const struct destination *to, const struct job *job)
     strbuf_fini(&unpacking.diversion);
     strbuf_fini(&unpacking.other);
     strbuf_fini(&unpacking.unsynced);
+    return unpacking.has_conflict;
 }

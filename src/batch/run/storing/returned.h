@@ -6,7 +6,8 @@
 
 #include "run/storing/placement.h"
 
-/* A failure sets to->error. Does nothing if to->error is set already. */
-void returned_store(const struct destination *to, const struct job *job);
+/* A failure sets to->error. Does nothing if to->error is set already. Returns true if a file
+ * conflicts with what others have written. */
+bool returned_store(const struct destination *to, const struct job *job);
 
 #endif

@@ -18,6 +18,7 @@ struct returned_file {
     const char *path;
     const char *name; /* that the job has given */
     bool is_draft;    /* and no equal file that was there */
+    bool is_joined;   /* it also has what others have written */
 };
 
 /* The relation of a file here to the one that comes for its name from a copy of tasks. */
@@ -33,7 +34,9 @@ struct destination {
     struct sync_batch *syncs; /* gets the files */
     struct display *display;
     struct strbuf *error;
-    bool is_resumed;        /* earlier runs have done jobs */
+    struct strbuf *conflicts;      /* word list: gets the messages of run/storing/writers.h */
+    const struct strbuf *per_host; /* word list of patterns; may be NULL */
+    bool is_resumed;               /* earlier runs have done jobs */
     enum attempt_fate fate; /* the files of FATE_SUPERSEDED only go to run/storing/replaced.h */
     /* Of a detached run. */
     uint64_t detached_us;                /* its start since 1970 */
@@ -45,13 +48,13 @@ struct destination {
     enum kinship (*kinship)(void *context, const struct file_note *note, const struct stat *ours);
     /* If set, it replaces the warning that a plain file was stored beside another one. */
     void (*note_contest)(void *context, const char *name);
-    bool hides_equal; /* no message says that a file came twice */
     void *context;
 };
 
 /* The files that this process has stored so far. A key with a job is hash_number(key, job). */
 struct stored_files {
     struct keyset names, names_by_job; /* path_key() of all names; of those that the job has got */
+    struct keyset joined_by_job;       /* of those to which its appends were added */
     struct keyset inodes;              /* inode_key() */
     struct keyset sources;             /* placement_source_key() */
     /* The other sets have the file_stamp() of files. */
@@ -68,6 +71,7 @@ struct unpacking {
     const struct options *options;
     uint64_t number; /* of the job */
     bool has_succeeded;
+    bool has_conflict; /* by run/storing/writers_rule.h */
     struct failed_files failed;
     struct map folder_modes; /* run/storing/folder_modes.h */
     struct strbuf links;     /* word list: each file with a hard link, and its other name */

@@ -4,6 +4,7 @@
 
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
+#include "run/storing/write_log.h"
 #include "run/util/tree.h"
 #include "runs/journal/registry.h"
 #include "runs/journal/remarks.h"
@@ -20,13 +21,13 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { LOCK_PAUSE_MS = 50, QUIET_US = 3 * US_PER_S, CURSOR_BYTES = 4 * 8 };
+enum { LOCK_PAUSE_MS = 50, QUIET_US = 3 * US_PER_S, CURSOR_BYTES = 4 * 8, TOLD_MAX = 10 };
 
 /* Its file has the four numbers and the name of the folder, which earlier releases left out. */
 struct cursor {
     int fd;
     const char *folder;
-    char manifest[PATH_BYTES];
+    char manifest[PATH_BYTES], conflicts[PATH_BYTES], write_log[PATH_BYTES];
     uint64_t count;        /* of the results that are stored */
     uint64_t needs;        /* render_needs() */
     uint64_t term_id, end; /* of the journal that was read */
@@ -163,6 +164,23 @@ void fetch_warnings(const struct locator *locator, const char *folder, struct st
     strbuf_fini(&kept);
 }
 
+int fetch_conflicts(const struct locator *locator, const char *folder, struct strbuf *error)
+{
+    char path[PATH_BYTES];
+    struct strbuf conflicts = {0};
+    struct map seen = {0};
+    manifest_read_words(path_for(locator, "conflicts.", folder, path), &conflicts);
+    WORDS_EACH(conflict, &conflicts)
+        if (set_add(&seen, path_key(conflict)) && seen.count > 1 && seen.count <= TOLD_MAX)
+            fprintf(stderr, "pvm run: %s\n", conflict);
+    if (seen.count > TOLD_MAX)
+        fprintf(stderr, "pvm run: there are %zu more such conflicts\n", seen.count - TOLD_MAX);
+    const int status = seen.count > 0 ? text_fail(error, "%s", conflicts.text) : 0;
+    strbuf_fini(&conflicts);
+    map_fini(&seen);
+    return status;
+}
+
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names)
 {
     char path[PATH_BYTES];
@@ -171,11 +189,24 @@ void fetch_list_returned(const struct locator *locator, const char *folder, stru
 
 /* ---- renderers ---- */
 
+static int commit_conflicts(struct renderer *renderer, const struct cursor *cursor)
+{
+    struct strbuf *conflicts = &renderer->conflicts;
+    if (conflicts->length == 0)
+        return 0;
+    if (manifest_append_words(cursor->conflicts, conflicts->text, conflicts->length) < 0 ||
+        file_sync(cursor->conflicts) < 0 || disk_sync_name(cursor->conflicts) < 0)
+        return fail_to_write(renderer->error, cursor->conflicts);
+    text_cut(conflicts, 0);
+    return 0;
+}
+
 /* Brings the files to the disk, and then the cursor. A cursor that cannot be written only makes the
  * next fetch longer. */
 static void commit_files(struct renderer *renderer, struct cursor *cursor)
 {
-    if (renderer->error->length > 0 || committer_flush(&renderer->output.committer) < 0 || !cursor)
+    if ((cursor && commit_conflicts(renderer, cursor) < 0) || renderer->error->length > 0 ||
+        committer_flush(&renderer->output.committer) < 0 || !cursor)
         return;
     if (renderer->manifest.length > 0) /* a failure only leaves these files unchecked */
         manifest_append_words(cursor->manifest, renderer->manifest.text, renderer->manifest.length);
@@ -343,6 +374,13 @@ static bool await_reader(struct replay *replay, struct strbuf *error)
     return false;
 }
 
+static bool locate_write_log(const void *context, bool, char path[PATH_BYTES])
+{
+    const struct cursor *cursor = context;
+    str_copy(path, PATH_BYTES, cursor->write_log);
+    return true;
+}
+
 static int store_files(struct run_client *client, const struct spec *spec,
                        const struct catalog *known, struct cursor *cursor, enum fetch_mode mode,
                        struct strbuf *error)
@@ -362,6 +400,8 @@ static int store_files(struct run_client *client, const struct spec *spec,
             return fail_to_write(error, cursor_path(locator, cursor->folder, path));
         if (error->length == 0)
             unlink(cursor->manifest);
+        if (error->length == 0 && mode == FETCH_ALL)
+            unlink(cursor->conflicts);
     }
     struct replay replay = {.client = client, .brief_until = cursor->needs};
     struct renderer renderer = {.kind = RENDER_FILES,
@@ -374,6 +414,9 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .say = keep_warning,
                                 .context = &messages};
     bool has_unread_output = false;
+    write_log_open((struct write_log_setup){locate_write_log, cursor, .continues = true,
+                                            .has_all_changes = true},
+                   &renderer.conflicts);
     if (render_records(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);
         has_unread_output = deliver_continually(&replay, &renderer, cursor);
@@ -384,6 +427,7 @@ static int store_files(struct run_client *client, const struct spec *spec,
     if (error->length == 0)
         output_cut_rest(&renderer.output);
     render_close(&renderer);
+    write_log_close(false);
     cursor_unlock(cursor); /* the wait may last for days, and `fetch --all` needs the lock */
     const bool goes_on = has_unread_output && error->length == 0 && await_reader(&replay, error);
     replay_fini(&replay, error->length > 0);
@@ -436,6 +480,8 @@ int fetch_files(struct run_client *client, const struct spec *spec, const struct
     if (cursor.fd < 0)
         return fail_to_write(error, cursor_path(&client->found.locator, folder, path));
     manifest_path(&client->found.locator, folder, cursor.manifest);
+    path_for(&client->found.locator, "conflicts.", folder, cursor.conflicts);
+    path_for(&client->found.locator, "writes.", folder, cursor.write_log);
     int status = 0;
     cursor_read(&cursor);
     /* Log and table are written whole, and would replace those of a later run. With -k the rows of

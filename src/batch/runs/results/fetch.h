@@ -7,7 +7,8 @@
  * gives each result one line whatever has ended an earlier fetch. The lines that are right stay in
  * place, because another command may have told the user that they are there. Warnings about the
  * files are kept beside the cursor, because the user does not see the fetcher, and so is the list
- * of the returned files (runs/results/manifest.h).
+ * of the returned files (runs/results/manifest.h), the conflicts over files, and the log by which
+ * no append is made twice (run/storing/write_log.h).
  *
  * |known| is the journal as the caller has read it, and has the results that are meant.
  */
@@ -34,6 +35,8 @@ bool fetch_is_at_origin(const struct locator *locator);
 /* Appends the warnings about the files in |folder| to the word list, and gives the remarks to
  * runs/journal/remarks.h. */
 void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings);
+/* Fails with the first conflict over a file in |folder|, if there is one, and prints the others. */
+int fetch_conflicts(const struct locator *locator, const char *folder, struct strbuf *error);
 /* Adds the path_key() of each returned file that was stored in |folder| to the set |names|. */
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names);
 /* Stores at least the known results in the working directory, which has the name |folder|, or waits

@@ -142,6 +142,8 @@ static void store_files(struct renderer *renderer, const struct job *job, enum a
                                    .syncs = &output->committer.syncs,
                                    .display = output->display,
                                    .error = renderer->error,
+                                   .conflicts = &renderer->conflicts,
+                                   .per_host = &renderer->spec.options.per_host,
                                    .is_resumed = renderer->stored_count > 0,
                                    .fate = fate,
                                    .detached_us = renderer->catalog->id,
@@ -308,4 +310,5 @@ void render_close(struct renderer *renderer)
     output_close(&renderer->output);
     spec_fini(&renderer->spec);
     strbuf_fini(&renderer->manifest);
+    strbuf_fini(&renderer->conflicts);
 }

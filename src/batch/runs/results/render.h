@@ -35,7 +35,8 @@ struct renderer {
     struct output output;
     struct map attempts, held; /* by job; with -k those that wait for earlier ones */
     uint64_t next_job;
-    struct strbuf manifest; /* new entries, which the caller takes: runs/results/manifest.h */
+    struct strbuf manifest;  /* new entries, which the caller takes: runs/results/manifest.h */
+    struct strbuf conflicts; /* the same for a word list of run/storing/writers.h */
 };
 
 /* When the catalog has the spec. 0 or -1; render_close() follows either way. */

@@ -154,6 +154,7 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     tell_end(session, last);
     json_addf(answer_members(), "folder:%s", *folder ? folder : NULL);
     fetch_confirm(client, catalog->result_count, session->error);
+    fetch_conflicts(&client->found.locator, folder, session->error);
 }
 
 /* Results that were dropped and have gone fail the verb, but only after it has brought the
@@ -171,7 +172,7 @@ static void finish_run(struct session *session, bool has_printed)
 {
     const struct catalog *catalog = &session->replay.catalog;
     const struct options *options = &session->spec.options;
-    char folder[PATH_BYTES], last[PATH_BYTES] = "";
+    char folder[PATH_BYTES] = "", last[PATH_BYTES] = "";
     struct strbuf gone = {0};
     bool has_all = has_printed || options->results || catalog->printed_bytes == 0;
     warn_if_outdated(&session->client);
@@ -188,6 +189,7 @@ static void finish_run(struct session *session, bool has_printed)
                     run_client_host(&session->client), session->client.name);
     tell_end(session, last);
     set_exit_status(session, catalog);
+    fetch_conflicts(&session->client.found.locator, folder, session->error);
 }
 
 static void verb_wait(struct session *session)
