@@ -37,6 +37,9 @@ LINES = [
      "./done/x/1\n./k\n./old\n./two.gz\n751\ndone\nk\nold\ntwo.gz\n", 0, "removed 3 files"),
     ("echo 0 >all; RUN 'echo {} >>all' ::: 1 2; cat all all.job2", "0\n1\n0\n2\n", 0,
      "so it is stored as all.job2"),
+    ("""RUN 'echo a >{}; truncate -s 300M {}; echo b >>{}; truncate -s 600M {}' ::: f
+        stat -c %s f; du -m f; head -1 f; dd if=f bs=2 skip=150M count=1 status=none""",
+     "629145600\n1\tf\na\nb\n", 0, QUIET),
     ("echo 0 >f; RUN 'ln -sf {} f' ::: g; readlink f", "g\n", 0, QUIET),
     ("echo 0 >f; RUN 'eval {}' ::: 'echo 1 >f' 'rm f'; cat f", "1\n", 0, "it has changed here"),
     ("mkdir ../data; echo 1 >../data/f; ln -s ../data .; RUN 'cat data/f; rm -r data; :' ::: 1"

@@ -154,7 +154,9 @@ static bool locate_write_log(const void *options, bool makes, char path[PATH_BYT
 static void open_write_log(struct output *output, bool continues)
 {
     struct strbuf doubts = {0};
-    write_log_open((struct write_log_setup){locate_write_log, output->options, continues}, &doubts);
+    write_log_open(
+        (struct write_log_setup){locate_write_log, output->options, .continues = continues},
+        &doubts);
     tell_conflicts(output, &doubts);
 }
 
