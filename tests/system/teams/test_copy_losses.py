@@ -155,7 +155,8 @@ class Run:
             self.strike(fault)
         steps = (self.reach() // PERIOD + 3) * PERIOD
         self.start(f"STEPS={steps}")
-        self.vm.end(self.job)
+        status = self.vm.end(self.job, status=None).status
+        assert status == ("power" in self.faults and "counts as failed" in self.errors())
         self.check(steps, is_finished=True)
 
 

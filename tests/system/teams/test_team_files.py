@@ -130,9 +130,16 @@ def test_lines_of_another_job_are_named_and_no_later_start_cuts_them(vm, event):
     job = f"{ONE} a series"
     fail(vm, job)
     vm.sh(f"echo other >>series; {event}")
-    for done in fail(vm, job), vm.sh(job):
+    for done in fail(vm, job), vm.sh(job, status=1):
         assert doubtful_bytes(vm, done) == TORN + "other\n"
     assert vm.read("series") == lines(last=3) + TORN + "other\n" + lines(4)
+
+
+def test_a_later_checkpoint_does_not_hide_torn_lines(vm):
+    job = f"{ONE} a series"
+    fail(vm, job)
+    fail(vm, f"{UNSEEN_END}; {job}", step=8)
+    assert "keeps its bytes" not in vm.sh(job, status=1, err="bytes 25 to 36 of series;").err
 
 
 @pytest.mark.faults
@@ -140,7 +147,7 @@ def test_a_restart_cuts_only_what_was_written_since_the_job_resumed(vm):
     job = (f"{PVM} -np 1 sh -c 'rm ../fault && {{ FAIL=5 ./team_files a series; kill -9 $$; }}; "
            "exec ./team_files a series'")
     fail(vm, job)
-    done = vm.sh(f"{UNSEEN_END}; touch ../fault; {job}", err="restarts from commit 1")
+    done = vm.sh(f"{UNSEEN_END}; touch ../fault; {job}", status=1, err="restarts from commit 1")
     assert doubtful_bytes(vm, done) == TORN
     assert vm.read("series") == lines(last=3) + TORN + lines(4)
 
@@ -154,7 +161,7 @@ def test_lines_that_do_not_come_again_are_named(vm):
 def test_other_changed_files_are_named_and_never_cut(vm):
     job = f"{ONE} counted table closed steps locked guarded a short a gone a packed"
     fail(vm, f"echo | gzip >packed; {job}")
-    err = vm.sh(f"truncate -s 8 short; rm gone; {job}").err
+    err = vm.sh(f"truncate -s 8 short; rm gone; {job}", status=1).err
     for words in ("table has changed since commit 1", "place from the step",
                   "left as found: steps;", "short is shorter",
                   "guarded has changed", "gone is missing", "it is compressed"):
@@ -166,7 +173,7 @@ def test_other_changed_files_are_named_and_never_cut(vm):
 def test_a_file_that_another_process_may_write_is_not_cut(vm):
     fail(vm, f"{ONE} a series")
     with open(vm.folder / "series", "a"):
-        vm.sh(f"PVM_PATIENCE=1 {ONE} a series", err="another process has it open")
+        vm.sh(f"PVM_PATIENCE=1 {ONE} a series", status=1, err="another process has it open")
     assert vm.read("series") == lines(last=3) + TORN + lines(4)
 
 
@@ -203,7 +210,8 @@ def test_a_project_of_a_release_goes_on_with_its_outputs_and_inputs(vm, release,
     vm.sh(f"mv team_files ..; cp -r {TESTS}/system/releases/stored/{release}-team/* .; "
           "chmod -R u+w .; touch -d '-2 hours' *; touch -d '-1 hour' saved/*; "
           f"echo 2 >deck; printf '{later}' >>own1")
-    done = vm.sh(f"{PVM} -np 2 ./start", err="own0 is cut back to commit 1")
+    done = vm.sh(f"{PVM} -np 2 ./start", status=int(bool(later)),
+                 err="own0 is cut back to commit 1")
     assert changes(done) == ["deck"] * 2 and vm.read("own0") == lines()
     assert vm.read("own1") == lines(last=3) + (later and TORN + later) + lines(4)
 

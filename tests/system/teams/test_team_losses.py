@@ -276,7 +276,8 @@ class Run:
     def check_restarts(self, status, calm, written):
         starts = re.findall(r"the job (\w+) from (?:commit (\d+)|the beginning)", self.errors())
         commits = [int(commit or 0) for _, commit in starts]
-        assert status == 0 and len(commits) > 1
+        assert status == (self.has_lost_pvm and "counts as failed" in self.errors())
+        assert len(commits) > 1
         assert steps_of(written)[0] == calm, "the file"
         judge_repeats(written, [] if self.cuts_files else commits[1:])
         for name in [f"own{seat}" for seat in range(SIZE) if self.cuts_files]:

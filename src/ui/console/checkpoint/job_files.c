@@ -152,7 +152,7 @@ static void note_doubts(struct job_files *files)
     }
 }
 
-static void warn_of_doubts(const struct job_files *files)
+static void explain_doubts(const struct job_files *files)
 {
     struct strbuf line = {0};
     size_t count = 0;
@@ -162,8 +162,8 @@ static void warn_of_doubts(const struct job_files *files)
     if (count > NAMED_MAX)
         text_addf(&line, " and %zu more parts, which are named above", count - NAMED_MAX);
     if (count > 0)
-        out_explain("warning: check %s; they may be lines of other runs, or lines of this job that "
-                    "are torn or have come twice",
+        out_explain("the job counts as failed because of %s; remove them if they are lines of this "
+                    "job, which may be torn or have come twice",
                     line.text);
     strbuf_fini(&line);
 }
@@ -340,6 +340,8 @@ void job_files_open(struct job_files *files, const struct checkpoint_store *stor
     const bool knows_inputs = rd_left(&rest) > 0;
     if (knows_inputs)
         inputs_read(&files->inputs, &rest);
+    while (rd_ok(&rest) && rd_left(&rest) > 0)
+        words_add(&files->doubts, written_next_string(&rest));
     prepare_start(files, !knows_inputs, store->found.version ? store->ended_ns : UINT64_MAX);
 }
 
@@ -385,7 +387,7 @@ void job_files_finish(struct job_files *files)
 void job_files_close(struct job_files *files)
 {
     warn_of_changes(files, "the job has gone on with a state");
-    warn_of_doubts(files);
+    explain_doubts(files);
     strbuf_fini(&files->doubts);
     inputs_fini(&files->inputs);
     outputs_fini(&files->resumed);
@@ -461,6 +463,8 @@ void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out)
             file->record.kind = WRITTEN_ANYWHERE;
     outputs_write(&files->draft, files->folder, out);
     inputs_write(&files->inputs, out);
+    WORDS_EACH(words, &files->doubts)
+        written_put_string(out, words);
     outputs_fini(&files->stored);
     files->stored = files->draft;
     files->draft = (struct outputs){0};

@@ -16,7 +16,7 @@ struct job_files {
     struct inputs inputs;
     struct outputs resumed; /* at the commit from which the members have started */
     uint64_t resumed_key;   /* tells the checkpoint of |resumed| from all others */
-    struct strbuf doubts;   /* word list: the bytes that no start could cut off, for the user */
+    struct strbuf doubts;   /* word list: the bytes that no start could cut off; the job fails */
     struct outputs stored;  /* at a later checkpoint, until job_files_tick() */
     struct outputs draft;
     uint32_t list_count; /* the members that have sent theirs for |draft| */

@@ -188,11 +188,12 @@ static void mark_end(struct saver *saver)
     wr_fini(&tails);
 }
 
-void saver_close(struct saver *saver, bool is_good, bool may_go_on)
+bool saver_close(struct saver *saver, bool is_good, bool may_go_on)
 {
     if (!saver)
-        return;
+        return true;
     const char *folder = saver->store.folder;
+    const bool is_output_sound = saver->files.doubts.length == 0;
     const bool may_be_early = saver->was_hurried && saver->handling != CHECKPOINT_HANDLING_NONE;
     const bool is_over = is_good && saver->tids && !may_be_early;
     if (!may_go_on)
@@ -215,6 +216,7 @@ void saver_close(struct saver *saver, bool is_good, bool may_go_on)
         mark_end(saver);
     job_files_close(&saver->files);
     saver_free(saver);
+    return is_output_sound;
 }
 
 bool saver_has_checkpoint(const struct saver *saver)

@@ -14,8 +14,8 @@ struct saver;
  * must not start. */
 struct saver *saver_open(const struct checkpoint_request *request, int size);
 /* |is_good|: all has ended with status 0, and no signal has asked for that. |may_go_on|: the daemon
- * was lost before the tasks had ended. */
-void saver_close(struct saver *saver, bool is_good, bool may_go_on);
+ * was lost before the tasks had ended. False if a file may have torn or repeated lines. */
+bool saver_close(struct saver *saver, bool is_good, bool may_go_on);
 /* True under --restart if no member has announced its end, so that all may have been killed. */
 bool saver_misses_end(const struct saver *saver);
 /* True if each member has announced its end, so that none was killed while it wrote a file. */

@@ -373,11 +373,13 @@ int launch_run(struct console *console, struct launch *launch)
     }
     int *tids = allocate((size_t)count, sizeof(*tids));
     pvmi_keep_arrived(true);
-    const int status = run_until_done(console, launch, count, tids);
+    int status = run_until_done(console, launch, count, tids);
     if (status != 0 && !launch->end_signal)
         tell_withheld(launch, pvm_tidtohost(console->tid));
-    saver_close(launch->saver, status == 0 && !launch->end_signal,
-                launch->has_lost_daemon || launch->is_cut_off);
+    if (!saver_close(launch->saver, status == 0 && !launch->end_signal,
+                     launch->has_lost_daemon || launch->is_cut_off) &&
+        status == 0)
+        status = 1;
     pvmi_keep_arrived(false);
     mem_free(tids);
     return status;
