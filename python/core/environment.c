@@ -2,6 +2,7 @@
 /* The variables of this process, PVM's settings, the places for copies, and file systems. */
 #include "core.h"
 
+#include "base/environment.h"
 #include "system/filesystem.h"
 
 #include <unistd.h>
@@ -23,6 +24,29 @@ static PyObject *core_environment(PyObject *module, PyObject *unused)
     for (char **next = environ; next && *next; next++)
         append(&list, PyBytes_FromString(*next));
     return list;
+}
+
+/* Returns the variable, or its stand-in if it is a secret. */
+static PyObject *core_withhold(PyObject *module, PyObject *args)
+{
+    const char *variable;
+    struct strbuf text = {0};
+    if (!PyArg_ParseTuple(args, "y", &variable))
+        return NULL;
+    if (!environment_is_secret(variable))
+        return PyBytes_FromString(variable);
+    environment_add_withheld(&text, variable, "Executor's env= with ");
+    PyObject *withheld = text.failed ? PyErr_NoMemory() : PyBytes_FromString(text.text);
+    strbuf_fini(&text);
+    return withheld;
+}
+
+static PyObject *core_is_withheld(PyObject *module, PyObject *args)
+{
+    const char *variable;
+    if (!PyArg_ParseTuple(args, "y", &variable))
+        return NULL;
+    return PyBool_FromLong(environment_is_withheld(variable));
 }
 
 static PyObject *core_setting(PyObject *module, PyObject *args)
@@ -63,8 +87,10 @@ int environment_init(PyObject *module)
 {
     static PyMethodDef methods[] = {{"environment", core_environment, METH_NOARGS, NULL},
                                     {"has_ctime", core_has_ctime, METH_VARARGS, NULL},
+                                    {"is_withheld", core_is_withheld, METH_VARARGS, NULL},
                                     {"places", core_places, METH_NOARGS, NULL},
                                     {"setting", core_setting, METH_VARARGS, NULL},
+                                    {"withhold", core_withhold, METH_VARARGS, NULL},
                                     {0}};
     return PyModule_AddFunctions(module, methods);
 }

@@ -133,7 +133,8 @@ def run_map(options: argparse.Namespace) -> int:
         ex = Executor(options.workers, hosts=options.hosts, job=options.job, store=options.store,
                       retry_failed=options.retry_failed, ship=options.ship,
                       copy_folder=options.copy_folder, same_path=options.same_path,
-                      read_only=options.read_only)
+                      read_only=options.read_only, per_host=options.per_host, env=options.env,
+                      stored_values=options.stored_values)
         stack.callback(ex._abort)
         if ex._loop.copies:
             ex._loop.copies.missed.is_off = True  # the items are one step
@@ -173,6 +174,12 @@ def parse(words: list[str]) -> argparse.Namespace:
                         help="default: standard output")
     mapper.add_argument("--job", metavar="NAME", help="keep running if this command is killed")
     mapper.add_argument("--store", metavar="DIR", help="store the job in DIR")
+    mapper.add_argument("--stored-values", action="store_true",
+                        help="resume the job although its variables or input files have changed")
+    mapper.add_argument("--env", action="append", metavar="NAME",
+                        help="send this variable to other computers, even if it is a secret")
+    mapper.add_argument("--per-host", action="append", metavar="PATTERN",
+                        help="let hosts differ in these files, or in this package")
     mapper.add_argument("--retry-failed", action="store_true",
                         help="rerun the job's failed items")
     mapper.add_argument("--null", action="store_true",

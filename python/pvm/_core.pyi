@@ -23,6 +23,9 @@ def places() -> list[tuple[str, str, str]]:
 def has_ctime(path: bytes, /) -> bool:
     """Whether a digest of the file may be cached: src/common/system/filesystem.h."""
 def environment() -> list[bytes]: ...
+def withhold(variable: bytes, /) -> bytes:
+    """NAME=value, or its stand-in if it is a secret: src/common/base/environment.h."""
+def is_withheld(variable: bytes, /) -> bool: ...
 def watch_folder(folder: bytes, is_offered: bool, /) -> None: ...
 def watched_paths(is_offered: bool, /) -> tuple[list[bytes] | None, list[bytes] | None]:
     """The changed and the opened ones, since the last call. None if the system cannot tell."""

@@ -19,7 +19,7 @@ from ._pool._lending import BorrowedCall, Link, Owned
 from ._pool._status import NAME_BYTES_MAX
 from ._worker import _instance
 from ._worker._needs import Size
-from .executor import (Deferred, Executor, HostNames, P, Paths, T, _at_least, _host_names,
+from .executor import (Deferred, Env, Executor, HostNames, P, Paths, T, _at_least, _host_names,
                        _limited, _shipped)
 
 C = TypeVar("C")
@@ -131,6 +131,7 @@ class ActorOptions:
     cpus, gpus, memory, gpu_model, gpu_memory: as for Executor, but it keeps them while it is idle.
     name: under which `pvm runs` and `pvm web` show it; by default that of its class.
     ship: as for Executor. While such an executor is open, actors use its environment anyway.
+    per_host, env: as for Executor.
     copy_folder, same_path, read_only: as for Executor; the changes come back at its end. Beside an
         executor with such an option, an actor shares the copies of that executor anyway.
     """
@@ -148,6 +149,8 @@ class ActorOptions:
     copy_folder: bool = False
     same_path: bool = False
     read_only: Paths = ()
+    per_host: Paths = ()
+    env: Env = ()
 
     def __post_init__(self) -> None:
         _at_least(0, "restarts", self.restarts)
@@ -164,7 +167,7 @@ class ActorOptions:
                              cpus=self.cpus, gpus=self.gpus, memory=self.memory,
                              gpu_model=self.gpu_model,
                              gpu_memory=self.gpu_memory, same_path=self.same_path,
-                             read_only=self.read_only,
+                             read_only=self.read_only, per_host=self.per_host, env=self.env,
                              copy_folder=self.copy_folder or bool(_folder.beside()))
         try:
             assert isinstance(executor._loop, ActorEngine)

@@ -41,6 +41,7 @@ T = TypeVar("T")
 # An argument that arrives as something else, so that its type says nothing about the parameter's.
 _Awaited = Ref[Any] | concurrent.futures.Future[Any]
 Deferred = _Awaited | Iterable[_Awaited] | Mapping[Any, _Awaited]
+Env = str | Iterable[str] | Mapping[str, str | os.PathLike[str] | None] | None
 HostNames = str | Iterable[str] | None
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
 
@@ -87,14 +88,14 @@ def _exception_names(retry_on: Exceptions) -> frozenset[str]:
 Paths = str | os.PathLike[str] | Iterable[str | os.PathLike[str]] | None
 
 
-def _paths_of(read_only: Paths) -> list[str]:
-    if isinstance(read_only, (str, bytes, os.PathLike)):
-        return [os.fsdecode(read_only)]
+def _paths_of(paths: Paths, option: str) -> list[str]:
+    if isinstance(paths, (str, bytes, os.PathLike)):
+        return [os.fsdecode(paths)]
     try:
-        return [os.fsdecode(path) for path in read_only or ()]
+        return [os.fsdecode(path) for path in paths or ()]
     except TypeError:
-        raise errors.BadType(f'read_only= takes a path or a list of paths, such as "data", not '
-                             f"{read_only!r}", "Executor") from None
+        raise errors.BadType(f'{option}= takes a path or a list of paths, such as "data", not '
+                             f"{paths!r}", "Executor") from None
 
 
 def _check_context(context: Any) -> None:
@@ -117,6 +118,41 @@ def _environment(ship: "bool | Environment") -> "Environment | None":
     except OSError as error:
         raise errors.BadParam(f"ship=True cannot read {error.filename}: {error.strerror}; repair "
                               "or remove it", "Executor") from error
+
+
+class _UpgradeCheck:
+    """The hosts keep the environment that they have got, but new workers here would not."""
+
+    def __init__(self, environment: "Environment", versions: Mapping[str, str]) -> None:
+        self._environment, self._versions = environment, versions
+        self._imports, self._problem = _versions.OwnImports(), ""
+
+    def __call__(self) -> None:
+        if self._environment.has_changed() or self._problem:
+            self._problem = self._imports.explain_upgrade(self._versions)
+        if self._problem:
+            raise errors.Error(self._problem, "submit")
+
+
+def _variables_of(env: Env) -> dict[str, str]:
+    if isinstance(env, Mapping):
+        pairs = list(env.items())
+    else:
+        words = [env] if isinstance(env, str) or not isinstance(env, Iterable) else env
+        pairs = [(word, None) for word in words] if env is not None else []
+    variables = {}
+    for name, value in pairs:
+        if not isinstance(name, str) or not isinstance(value, (str, os.PathLike, type(None))):
+            wrong = value if isinstance(name, str) else name
+            raise errors.BadType('env= takes names, or a dict of texts such as {"MODE": "fast"}, '
+                                 f"and not {wrong!r}", "Executor")
+        if not name or set(name) & set("=, \0"):
+            raise errors.BadParam(f"env= takes one name at a time, not {name.partition('=')[0]!r}"
+                                  '; write ["A", "B"], or {"A": "text"}', "Executor")
+        if value is None and name not in os.environ:
+            raise errors.BadParam(f"env= names {name}, which is not set here", "Executor")
+        variables[name] = os.environ[name] if value is None else os.fspath(value)
+    return variables
 
 
 def _shipped() -> "bool | Environment":
@@ -344,6 +380,7 @@ class Submitter(concurrent.futures.Executor):
         deadline = math.inf if timeout is None else time.monotonic() + timeout
         _at_least(1, "chunksize", chunksize)
         _at_least(1, "buffersize", 1 if buffersize is None else buffersize)
+        self._functions.is_look_due = True
         loop, (packer, function, first) = self._loop, self._function_for(fn)
         if first and iterables:
             iterables = itertools.repeat(*first), *iterables
@@ -386,6 +423,8 @@ class Executor(Submitter):
     job: a name under which calls and results outlive this process; see pvm.job.
     store: a folder for the job that all hosts see; by default the mailboxes hold it.
     retry_failed: whether the job's calls that have failed in earlier runs run again.
+    stored_values: whether the job goes on although its variables or input files have changed.
+        Its stored calls and results stay as they are.
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep. A host that
         lacks this version of Python gets the interpreter too.
@@ -394,6 +433,9 @@ class Executor(Submitter):
     same_path: the same, and the copy lies at this folder's own path, so that absolute paths work.
     read_only: files or folders in this folder that calls only read, so that a host has them only
         once. It implies copy_folder.
+    per_host: patterns for the files, and names of the packages, in which hosts may differ.
+    env: variables for the workers on all hosts, as names or as a dict. Other computers get a secret
+        such as AWS_SECRET_ACCESS_KEY only if it is named here.
     """
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
@@ -410,7 +452,8 @@ class Executor(Submitter):
                  cpus: int | None = None, gpus: float | None = None,
                  memory: Size = None, gpu_model: str | None = None,
                  gpu_memory: Size = None, copy_folder: bool = False,
-                 same_path: bool = False, read_only: Paths = ()) -> None:
+                 same_path: bool = False, read_only: Paths = (), per_host: Paths = (),
+                 env: Env = (), stored_values: bool = False) -> None:
         needs = needs_of(0 if cpus is None else _at_least(1, "cpus", cpus), gpus, memory,
                          gpu_model, gpu_memory)
         if max_workers is not None:
@@ -425,9 +468,12 @@ class Executor(Submitter):
         if retry_failed and job is None:
             raise errors.BadParam("retry_failed= repeats the calls of an earlier run, so it needs "
                                   "job=; within a run, use options(retry_on=)", "Executor")
+        if stored_values and job is None:
+            raise errors.BadParam("stored_values= resumes an earlier run, so it needs job=",
+                                  "Executor")
         if name is not None and job is not None:
             raise errors.BadParam("a job is shown under its own name; leave out name=", "Executor")
-        data = _paths_of(read_only)
+        data = _paths_of(read_only, "read_only")
         copying = {"same_path": same_path, "read_only": data, "copy_folder": copy_folder}
         copy_option = next(filter(copying.get, copying), None)
         if copy_option and job is not None:
@@ -439,17 +485,22 @@ class Executor(Submitter):
         start, blobs = (functions.initializer(partial(initializer, *initargs)) if initializer
                         else (None, []))
         setup = Setup(_imported.own_path(), _logs.levels(), output, start, max_tasks_per_child,
-                      _versions.installed(), self._kind == "actor", self._thread_variables)
-        origin = _origin.of_this_process(self._variables, needs, job is not None)._replace(
+                      _versions.installed(), self._kind == "actor", self._thread_variables,
+                      frozenset() if job is None else _versions.OwnImports().find())
+        origin = _origin.of_this_process(self._variables, needs, job is not None,
+                                         _variables_of(env))._replace(
+            per_host=tuple(_paths_of(per_host, "per_host")),
             folder_remedy=f"Use {self._folder_remedy} if they read or write files" if job is None
             else f"If they need files, {_JOBS_FOLDER_REMEDY}")
         wanted = _hostfile.read(hosts)
         origin.variables.extend(_thresholds.variables_for(host.line for host in wanted))
         installer = Installer(_environment(ship))
+        if installer.environment:
+            functions.check = _UpgradeCheck(installer.environment, setup.versions)
         loop: Engine | Client
         if job is not None:
             loop = Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
-                          retry_failed)
+                          retry_failed, stored_values)
         elif copy_option or _folder.is_inherited():
             from ._copies._folder_engine import FolderActorEngine, FolderEngine
             make = FolderActorEngine if setup.is_actor else FolderEngine

@@ -41,6 +41,11 @@ def _changed(old: Mapping[str, bytes], new: Mapping[str, bytes]) -> set[str]:
     return {name for name, known in old.items() if new.get(name, known) != known}
 
 
+def _explain_items(stored: Batch, batch: Batch) -> str:
+    return (f"was started with other items for {stored.name}() ({len(stored.items):,} of them, and "
+            f"now {len(batch.items):,}). To collect its results, run it with the old items")
+
+
 class Unordered(NamedTuple):
     """For a call that may come at another place in the next run."""
 
@@ -54,14 +59,15 @@ class Unordered(NamedTuple):
 class Client(Loop):
     def __init__(self, job: str, folder: str | os.PathLike[str] | None, max_workers: int | None,
                  setup: p.Setup, origin: Origin, initializer: object,
-                 initargs: tuple[object, ...], installer: Installer, retry_failed: bool) -> None:
+                 initargs: tuple[object, ...], installer: Installer, retry_failed: bool,
+                 stored_values: bool) -> None:
         super().__init__(installer)
         self._store = open_store(job, folder)
         self._max_workers, self._setup, self.origin = max_workers, setup, origin
         self._submit_lock = Lock()
         from ._serialize._reachable_code import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
-        self._changed_values: set[str] = set()  # of which the user has been told
+        self._keeps_values = stored_values
         self._count = 0
         self._batches: list[Batch] = []  # all, because a new machine needs them again
         self._calls: dict[int, Call] = {}  # by their indices
@@ -215,22 +221,23 @@ class Client(Loop):
 
     def _compare_batches(self, stored: Batch, batch: Batch) -> None:
         if stored.items_digest != batch.items_digest:
-            difference = f"was started with other items ({len(stored.items):,} of them)"
+            difference = _explain_items(stored, batch)
         elif stored.function_digest != batch.function_digest:
             difference = f"was started with another function {stored.name}()"
         elif changed := _changed(stored.helpers, batch.helpers):
             difference = f"was started with other code in {min(changed)}"
         else:
-            return self._warn_of_values(_changed(stored.values, batch.values))
-        raise errors.BadParam(f"job {self._store.job!r} {difference}; {self._store.remedy()}",
-                              "submit")
+            return self._refuse_values(_changed(stored.values, batch.values))
+        raise errors.BadParam(f"job {self._store.job!r} {difference}; to start again, "
+                              f"{self._store.remedy()}", "submit")
 
-    def _warn_of_values(self, changed: set[str]) -> None:
-        if names := changed - self._changed_values:
-            self._changed_values |= names
-            _logs.warn("job %r was started with other values of %s, and its results are the "
-                       "stored ones, from those values; if that matters, %s", self._store.job,
-                       ", ".join(sorted(names)), self._store.remedy())
+    def _refuse_values(self, changed: set[str]) -> None:
+        if changed and not self._keeps_values:
+            raise errors.BadParam(
+                f"job {self._store.job!r} was started with other values of "
+                f"{', '.join(sorted(changed))}. To collect its results and go on with the old "
+                f"values, pass stored_values=True; to start again, {self._store.remedy()}",
+                "submit")
 
     def _deliver(self, number: int) -> None:
         if number in self._indices and number in self._early_results:

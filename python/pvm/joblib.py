@@ -2,7 +2,7 @@
 """Importing this registers the joblib backend "pvm", which scikit-learn uses too.
 
 parallel_backend("pvm") shares one pvm.Executor() while folder and environment stay the same.
-parallel_backend("pvm", executor=ex) uses yours.
+parallel_backend("pvm", executor=ex) uses yours, and ship=True sends your environment.
 
 At most n_jobs calls run at a time. An array above max_nbytes is read once for each run of a
 Parallel and travels once to each host; every call gets a private mapping of it. A numpy.memmap that
@@ -43,7 +43,7 @@ Settings = dict[str, Any]  # joblib's options for a backend
 
 # These only choose among backends, or set what joblib itself prints.
 _FOR_JOBLIB = {"prefer", "require", "verbose", "context"}
-_HONOURED = {"max_nbytes", "mmap_mode", "initializer", "initargs"}
+_HONOURED = {"max_nbytes", "mmap_mode", "initializer", "initargs", "ship"}
 _WITHOUT_EFFECT = {"temp_folder": "large arrays are shared in memory",
                    "idle_worker_timeout": "workers stay until the executor ends"}
 
@@ -131,9 +131,10 @@ class _Shared(Executor):
     _thread_variables = "NUMBA_NUM_THREADS",
     _folder_remedy = "the backend with executor=pvm.Executor(copy_folder=True)"
 
-    def __init__(self, settings: object, variables: dict[str, str], start: tuple[Any, Any]) -> None:
+    def __init__(self, settings: object, variables: dict[str, str], start: tuple[Any, Any],
+                 ship: bool) -> None:
         self._settings, self._variables = settings, variables
-        super().__init__(initializer=start[0], initargs=start[1])
+        super().__init__(initializer=start[0], initargs=start[1], ship=ship)
         self._surroundings = _surroundings()
 
     def is_outdated(self) -> bool:
@@ -144,12 +145,12 @@ class _Shared(Executor):
         names = ParallelBackendBase.MAX_NUM_THREADS_VARS
         variables = {} if threads is None else dict.fromkeys(names, str(threads))
         start = options.get("initializer"), tuple(options.get("initargs", ()))
-        settings = variables, start[0], digest(start)
+        settings = variables, start[0], digest(start), (ship := options.get("ship", False))
         if cls._latest is None or cls._latest.is_outdated() or cls._latest._settings != settings:
             if start[0] and cls._latest and cls._latest._settings == settings:
                 _logs.warn(_loop.explain_new_workers(
                     "a failure, or a change of the folder or the environment"))
-            cls._latest = cls(settings, variables, start)
+            cls._latest = cls(settings, variables, start, ship)
         return cls._latest
 
 
@@ -199,8 +200,8 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         given = options.pop("executor", self._given)
         _check_options(options)
         self.parallel, self._options = parallel, {**self._own_options, **options}
-        if given and self._options.get("initializer"):
-            raise errors.BadParam("the workers of your executor have started; give initializer= to "
+        for name in filter(self._options.get, ("initializer", "ship") if given else ()):
+            raise errors.BadParam(f"the workers of your executor have started; give {name}= to "
                                   "pvm.Executor()", "joblib")
         if given and self.inner_max_num_threads is not None:
             raise errors.BadParam("the workers of your executor have started; in place of "
@@ -217,6 +218,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         self._has_submitted = False
         if type(self._in_use) is _Shared and self._in_use.is_outdated():
             self._in_use = _Shared.get(self.inner_max_num_threads, self._options)
+        self._executor._functions.is_look_due = True
         if self._executor._is_job and self.parallel.batch_size in ("auto", 1):
             self._pre_dispatch = self._pre_dispatch or self.parallel.pre_dispatch
             self.parallel.pre_dispatch = "all"  # the job is to go on without this process

@@ -55,6 +55,7 @@ class Table(list[Row]):
 LOOK_S_MAX = 0.5
 QUIET_S = 10  # a longer wait for runs is explained
 _lines: dict[str, str] = {}  # host name -> the hostfile line that added it
+_meant: dict[str, str] = {}  # host name -> the last line of this process that has meant it
 
 
 def hosts() -> Table[Host]:
@@ -109,6 +110,19 @@ def meaning_of(wanted: Wanted) -> Meaning:
     records = _session.inquire("line " + wanted.line, 0)
     record = records[0] if records else {}
     return Meaning(record.get("host", ""), "tid" in record or bool(record.get("adding")))
+
+
+def is_namesake(name: str) -> bool:
+    """True if this process has named a host of that name by a line that leads elsewhere. Ask only
+    about a host that has left and come back."""
+    records = _session.inquire("line " + _meant[name], 0) if name in _meant else []
+    return any(not record.get("sure") or record.get("host") != name for record in records)
+
+
+def _note_meanings(wanted: Iterable[Wanted]) -> None:
+    for host in wanted:
+        if host.name not in _host_marks.KINDS and (name := meaning_of(host).name):
+            _meant[name] = host.line
 
 
 def explain_unknown(name: str) -> str:
@@ -170,6 +184,8 @@ def _add_hosts(wanted: list[Wanted], job: str | None = None,
     """With `is_exclusive` the new hosts get marks (_host_marks.py); otherwise they lose them."""
     _lifetime.hold_until_exit(unless_held=True)
     lines = [host.line for host in wanted]
+    for host in wanted:
+        _meant.pop(host.name, None)
     with _host_marks.adding({host.name for host in wanted}) if is_exclusive else nullcontext():
         codes, reasons, error = _change_hosts(lib.addhosts, lines)
         added = Table(host for host in hosts() if host.tid in codes)
@@ -181,6 +197,7 @@ def _add_hosts(wanted: list[Wanted], job: str | None = None,
             _host_marks.claim_clusters(meant)
         else:
             _host_marks.remove(meant)
+    _note_meanings(wanted)
     _lines.update((host.name, lines[codes.index(host.tid)]) for host in added)
     for reason in reasons:
         name, rest = reason.split()

@@ -16,6 +16,7 @@ own_runtime = declare_dependency(link_args: '-Wl,-rpath,' + origin / '_runtime/l
 python_pvm_source = meson.project_source_root() / get_variable('pvm_source', '.')
 # Rules of the daemon that the package follows too. The daemon's own libraries would need libuv.
 daemon_rules = static_library('daemon_rules', python_pvm_source / 'src/common/base/log.c',
+  python_pvm_source / 'src/common/base/environment.c',
   python_pvm_source / 'src/common/os/node_notice.c',
   python_pvm_source / 'src/common/os/program_owner.c',
   python_pvm_source / 'src/common/hostfile/hostfile.c',

@@ -8,7 +8,7 @@ import sys
 from contextlib import suppress
 from functools import partial
 from time import perf_counter_ns
-from typing import Any
+from typing import Any, NoReturn
 
 from . import _core, errors, lib
 from ._admission import _thresholds
@@ -113,6 +113,11 @@ class HostRunner(Runner):
     missing_folder = ""
     has_failed = False  # also within a chunk
 
+    def reject(self, problem: str) -> NoReturn:
+        """The client ends this worker, also if the call catches the error."""
+        self.channel.tell(p.REJECTED, problem, self.has_begun)
+        raise errors.Error(problem, "submit")
+
     def failure(self, error: BaseException) -> Failure:
         self.has_failed = True
         if _core.was_interrupted() and _has_left_import(error):
@@ -122,6 +127,9 @@ class HostRunner(Runner):
         if isinstance(error, (OSError, ImportError)) and LACKS_LIBRARY in str(error):
             error.add_note(f"install that library on {os.uname().nodename}; with copy_folder=True, "
                            "PVM sends the libraries that a .so file of your folder needs")
+        if withheld := _origin.withheld_names():
+            error.add_note(f"PVM has not sent the secrets {', '.join(withheld)} to "
+                           f"{os.uname().nodename}; if the call needs one, name it in env=")
         module = _missing_module(error)
         if module and self.channel.tell(p.LACKS, module) and self.channel.expect(p.VERDICT):
             _process.end_now()
@@ -155,6 +163,8 @@ class Worker:
         _origin.adopt_settings(origin)
         self.runner = HostRunner(channel, self.setup, host)
         self.runner.importer.is_with_client = _origin.is_here(origin)
+        self.runner.importer.versions.waivers = [*origin.per_host, *["*"] * origin.keeps_packages]
+        self.runner.importer.reject = self.runner.reject
         if origin.folder_names:
             from ._worker._in_copy import InCopy
             self.in_copy = InCopy(self.runner, host, origin)

@@ -371,13 +371,11 @@ def test_what_cannot_be_repeated_is_told(box):
     import model, user
     write(model.__file__, "K = 2\\ndef f(): return 1\\n")
     importlib.reload(model).f = lambda: 3
-    with pvm.Executor(1, initializer=setattr, initargs=[model, "f", model.f]) as ex:
+    with pvm.Executor(1, initializer=int) as ex:
         ex.submit(user.get).result()
         importlib.reload(user)
         print(user.get(), *ex.submit(lambda: (user.get(), model.f())).result())
     """).replace(str(box.tmp), "").splitlines() == [
-        "the script has replaced model.f, but a worker has that of /project/model.py, unless the "
-        "initializer replaces it too",
         "user.K is from before the change of model, and a worker has the new one; "
         "importlib.reload(user)", AGAIN % "user", "2 2 3"]
 
@@ -387,7 +385,7 @@ def test_editable_layouts_and_installed_versions(box, other):
         for name in "flat/__init__", "elsewhere/__init__", "plugin", "linked/__init__", "linked/in":
             box.write(top / f"checkout/{name}.py", f"K = {version}")
         box.write(top / "checkout/elsewhere/data", str(version))
-        for name, release in ("host", 1), ("moved", version), ("unused", version):
+        for name, release in ("host", 1), ("unused", version):
             box.write(top / f"site-packages/{name}/__init__.py", "")
             box.write(top / f"site-packages/Py_{name}-{release}.0.dist-info/RECORD",
                       f"{name}/__init__.py,,")
@@ -407,15 +405,13 @@ def test_editable_layouts_and_installed_versions(box, other):
     box.env["PYTHONPATH"] += f":{box.tmp}/site-packages"
     assert box.python(HEAD + """
     def use():
-        import moved, removed, flat.sub
+        import removed, flat.sub
         return ([importlib.import_module(name).K
                  for name in ("flat", "flat.sub", "host.plugin", "linked", "linked.in")],
                 open(flat.sub.__path__[0] + "/data").read())
     with pvm.Executor(1, hosts="node1", max_tasks_per_child=1) as ex:
         print(*[ex.options(host="node1").submit(use).result() for _ in range(2)][1])
     """).replace(str(box.tmp), "").splitlines() == [
-        "node1 has py_moved 1.0, and the client has 2.0, so results may differ; install the same "
-        "on all hosts, or send your environment by ship=True",
         "calls on node1 import /project/removed.py, which the client lacks; if it is left over, "
         "remove it there", "[2, 2, 2, 2, 2] 2"]
 

@@ -50,8 +50,10 @@ def test_other_items_or_another_function(vm):
     assert run(lambda x: x, 1000) == list(range(1000))
     with pytest.raises(ValueError) as caught:
         run(abs, 5)
-    assert str(caught.value) == ("job 'sweep' was started with other items (1,000 of them); "
-                                 'choose another name, or pvm.forget("sweep")')
+    assert str(caught.value) == (
+        "job 'sweep' was started with other items for <lambda>() (1,000 of them, and now 5). To "
+        "collect its results, run it with the old items; to start again, choose another name, or "
+        'pvm.forget("sweep")')
     with pytest.raises(ValueError, match="was started with another function"):
         run(lambda x: x + 1, 1000)
     pvm.forget("sweep")

@@ -160,23 +160,27 @@ VALUES = """
     def simulate(x):
         log.debug(NAMES, own.lock)
         return cost(x)
-    with pvm.Executor(1, initializer=abs, initargs=[{0}], job="j", store="store") as ex:
-        print(*[ex.submit(simulate, x).result() for x in (1, 2)])
+    with pvm.Executor(1, initializer=abs, initargs=[{0}], job="j", store="store", {1}) as ex:
+        try:
+            print(*[ex.submit(simulate, x).result() for x in (1, 2)])
+        except ValueError as error:
+            print(error)
 """
 
 
-def test_a_job_names_changed_values_and_resumes(vm):
-    def run(value):
+def test_a_job_refuses_changed_values_unless_told_to_go_on(vm):
+    def run(value, options=""):
         vm.write("own.py", f"import threading\nK, lock = {value}, threading.Lock()")
         shutil.rmtree("__pycache__", ignore_errors=True)
-        return vm.python(VALUES.format(value))
+        return vm.python(VALUES.format(value, options))
 
     assert run(1) == run(1) == "2 3\n"
     assert run(2) == (
         "job 'j' was started with other values of SCALE, Settings.rate, initargs, offset in "
-        "make.<locals>.cost, own.K, the defaults of make.<locals>.cost, and its results are "
-        "the stored ones, from those values; if that matters, choose another name, or "
-        f'pvm.forget("j", store="{vm.tmp}/store")\n2 3\n')
+        "make.<locals>.cost, own.K, the defaults of make.<locals>.cost. To collect its results and "
+        "go on with the old values, pass stored_values=True; to start again, choose another name, "
+        f'or pvm.forget("j", store="{vm.tmp}/store")\n')
+    assert run(2, "stored_values=True") == "2 3\n"
 
 
 JOB = """

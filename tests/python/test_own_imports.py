@@ -192,10 +192,9 @@ def test_a_change_that_is_not_repeated_is_named(vm):
     with pvm.Executor(1, initializer=prepare) as ex:
         assert ex.submit(lambda: direct.rate + nested.rate).result() == 4
         plain.limits["size"] = plain.part = 2
-        assert ex.submit(lambda: plain.part).result() == 2
+        assert ex.submit(lambda: plain.part + plain.limits["size"]).result() == 4
     """)
-    assert sorted(line.split()[0] for line in told.splitlines()) == [
-        "own.Box.limits", "own.direct", "own.nested"], told
+    assert sorted(line.split()[0] for line in told.splitlines()) == ["own.direct", "own.nested"]
 
 
 @pytest.mark.full
@@ -258,8 +257,7 @@ def test_a_flag_does_not_keep_the_initializer_from_connecting(vm):
     print("then")
     assert outcome(ask) == "1"
     """).splitlines()
-    assert len(told) == 3 and told[0].startswith("own.base cannot be pickled, so each worker")
-    assert told[1] == "then" and "without the script's value of own.base.is_exact" in told[2]
+    assert told[0].startswith("own.base cannot be pickled, so each worker") and told[1:] == ["then"]
 
 
 def test_a_connection_of_the_script_is_left_for_the_worker_to_open(vm):

@@ -319,26 +319,27 @@ def test_the_font_cache_is_no_part_of_a_conda_environment(box):
     assert list(_archive._environment_at("env")) == before
 
 
-@pytest.mark.parametrize("record", [SITE + "/extra-%d.dist-info/METADATA",
-                                    "env/conda-meta/libextra-%d.json"])
-def test_only_a_change_of_packages_gets_a_warning_and_only_one(box, monkeypatch, caplog, record):
-    def change(name):
-        before = [os.stat(folder).st_ctime_ns for folder in (SITE, "env/conda-meta")]
-        box.write(name, "")
-        for folder, old_ns in zip((SITE, "env/conda-meta"), before):
-            wait_until(lambda: os.utime(folder) or os.stat(folder).st_ctime_ns != old_ns,
-                       "the clock has moved")
-        environment.watch()
-        return caplog.text.count("create a new executor")
-
-    for folder in SITE, "env/conda-meta":
-        os.makedirs(folder)
-    monkeypatch.setattr(sys, "prefix", str(box.tmp / "env"))
-    monkeypatch.setattr(_archive.sysconfig, "get_path", lambda _: str(box.tmp / SITE))
-    box.write(record % 1, "")
-    environment = _archive.Environment()
-    names = SITE + "/__pycache__/extra.pyc", record % 2, record % 3
-    assert list(map(change, names)) == [0, 1, 1]
+def test_calls_fail_after_an_upgrade_of_a_package_that_they_import(box):
+    make_venv(box)
+    for name in "extra", "unused":
+        box.write(f"{SITE}/{name}-1.0.dist-info/RECORD", f"{name}.py,,")
+    assert ship(box, f"""
+        import os, extra, pvm
+        def upgrade(name, old, new):
+            before = os.stat("{SITE}").st_ctime_ns
+            os.rename(f"{SITE}/{{name}}-{{old}}.dist-info", f"{SITE}/{{name}}-{{new}}.dist-info")
+            while os.stat("{SITE}").st_ctime_ns == before:
+                os.utime("{SITE}")
+            try:
+                print(ex.submit(lambda: extra.VALUE).result())
+            except pvm.Error as error:
+                print(error)
+        with pvm.Executor(1, ship=True) as ex:
+            upgrade("unused", "1.0", "2.0")
+            upgrade("extra", "1.0", "1.0.1")
+            upgrade("extra", "1.0.1", "1.1")
+    """).splitlines() == ["1", "1", "extra has changed from 1.0 to 1.1 since this executor sent "
+                          "your environment; create a new executor"]
 
 
 def test_memory_does_not_grow_with_the_size(box):

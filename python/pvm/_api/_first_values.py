@@ -13,6 +13,7 @@ from itertools import islice
 from types import FunctionType, ModuleType
 from typing import Any
 
+from . import _module_state
 from ._pickling import ATOMS
 
 Trail = tuple[Any, ...]  # a module's name, a global's name, and then attributes or keys
@@ -51,10 +52,14 @@ class _Awaited(ModuleSpec):
 
     def __setattr__(self, name: str, value: object) -> None:
         super().__setattr__(name, value)
-        if name == "_initializing" and not value:
+        if name != "_initializing":
+            return
+        with suppress(Exception):  # no odd object may fail the import
+            if value:
+                return _module_state.begin_import(self.name)
             super().__setattr__("__class__", ModuleSpec)
-            with suppress(Exception):  # no odd object may fail the import
-                _note(self.name)
+            _module_state.end_import(self.name)
+            _note(self.name)
 
 
 def note_after_import(spec: ModuleSpec) -> None:

@@ -55,6 +55,7 @@ LACKS = 41  # from a worker: its name
 SEEK = 42  # to other workers: its name
 SOUGHT = 43  # their answer: (name, whether the host has it)
 VERDICT = 44  # to the worker that sent LACKS: whether it is to end without a result
+REJECTED = 45  # from a worker: (why its host is unfit, whether a call has begun): _verdicts.py
 # About processors, GPUs and memory: _needs.py.
 PARKED = 46  # from a worker: how many fit its host, its processors and resources, a warning
 DEMAND = 47  # to a parked one: whether calls wait
@@ -124,6 +125,7 @@ class Setup(NamedTuple):
     versions: dict[str, str] = {}  # of the client's installed packages
     is_actor: bool = False
     thread_variables: tuple[str, ...] = ()  # default to the worker's share of the processors
+    imported: frozenset[str] = frozenset()  # for a job: the modules that the user's code imports
 
 
 class Channel:

@@ -14,7 +14,7 @@ from . import _accounts, _folder, _session
 from ._locks import Lock
 
 VERSION = "5.0.0"
-REVISION = 9  # of _protocol.py; the first one does not name itself
+REVISION = 10  # of _protocol.py; the first one does not name itself
 DIALECT = f"{VERSION}+r{REVISION}"  # a worker or a leader must have the client's
 PYTHON = "%d.%d" % sys.version_info[:2]
 PYTHON_NAME = f"python{PYTHON}{sys.abiflags}"

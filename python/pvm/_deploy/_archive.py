@@ -25,7 +25,6 @@ from itertools import chain
 from typing import NamedTuple, TextIO
 
 from .. import _core, errors
-from .._base import _logs
 from .._base._locks import Lock
 from . import _cache, _processors
 from ._cache import DIGEST, END, FILE, FOLDER, LINK, PIECE_BYTES, PROGRAM
@@ -298,20 +297,11 @@ class Environment(Archive):
                 f"{BYTES_MAX // 10**9}; make a smaller one, or install it on the hosts", "Executor")
         packages = sysconfig.get_path("purelib")
         self.mark = mark or Mark(sys.prefix, packages, _identity(packages), self.stamp)
-        self._watched = [*filter(os.path.isdir, (packages, sys.prefix + "/conda-meta"))]
-        self._identities, self._installed = [*map(_identity, self._watched)], self._records()
+        self._packages, self._identity = packages, _identity(packages)
 
-    def _records(self) -> set[tuple[str, int]]:
-        """The installers' records of the packages, with their times."""
-        return {(name, os.lstat(f"{folder}/{name}").st_mtime_ns) for folder in self._watched
-                for name in os.listdir(folder) if name.endswith(("-info", ".json"))}
-
-    def watch(self) -> None:
-        """Warns once if packages were installed or removed, since the copies stay as they are."""
+    def has_changed(self) -> bool:
+        """True if packages may have been installed or removed since the last call."""
         with suppress(OSError):  # an installer is at work, and the next look tells
-            if self._identities != (identities := [*map(_identity, self._watched)]):
-                if self._records() != self._installed:
-                    self._watched, identities = [], []
-                    _logs.warn(f"the packages of {self.title} have changed, so hosts may compute "
-                               "with different versions; create a new executor")
-                self._identities = identities
+            before, self._identity = self._identity, _identity(self._packages)
+            return before != self._identity
+        return False

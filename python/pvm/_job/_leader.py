@@ -26,14 +26,14 @@ from .._api._digest import digest
 from .._api._pickling import Parts
 from .._api._starts import Starts
 from .._base import _host_marks, _launch, _lifetime, _session
-from .._deploy._installer import Place, Installer, Unfit
+from .._deploy._installer import Place, Installer, Unfit, is_local
 from .._pool._call import Call, Options
 from .._pool._engine import Engine
 from .._pool._status import Home
 from .._serialize._code import Function
 from .._serialize._modules import StoredModules
 from .._serialize._to_client import failure_of
-from .._worker._origin import Origin
+from .._worker._origin import Origin, without_secrets
 from ..messages import Message
 from ._store import CALLS, RESULTS, Batch, Result, Store, enter, open_store
 
@@ -116,7 +116,8 @@ class Candidates:
                     *self._mark, home=place.home)
                 tid, = place.spawn(self._channel, arguments, self._host, flags=lib.PvmMppFront)
                 self._succession.started(tid)
-                self._channel.send(tid, p.ORIGIN, (self._origin, streak))
+                origin = self._origin if is_local(self._host) else without_secrets(self._origin)
+                self._channel.send(tid, p.ORIGIN, (origin, streak))
                 return tid
             except errors.Error as error:
                 self._channel.check()
@@ -233,6 +234,7 @@ class Leader:
         self.firsts.append(batch.first)
         self.count += len(batch.items)
         self.modules.add(batch.modules, batch.packages, batch.neighbours)
+        self.modules.imported |= batch.setup.imported
         key = batch.function, self.modules.epoch
         function = self.functions.setdefault(key, Function(batch.name, *key))
         for number, data in enumerate(batch.items, batch.first):
@@ -311,6 +313,7 @@ class Leader:
 
     def lead(self, first: Batch) -> None:
         self.modules.add(first.modules, first.packages, first.neighbours)
+        self.modules.imported |= first.setup.imported
         self.engine.start((), self.store.job)
         try:
             self.start_standby()

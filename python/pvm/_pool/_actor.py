@@ -197,7 +197,9 @@ class Life(PendingCalls):
             usable = self._usable_hosts()
             small = [host.problem for host in self.engine.pool.hosts.values()
                      if host.is_too_small and host.name in self._hosts]
-        if isinstance(error, errors.HostLost) and not birth.attempt and birth.host not in usable:
+        is_rejected = bool(birth.host and self.engine.pool.hosts[birth.host].is_rejected)
+        if (isinstance(error, errors.HostLost) and (is_rejected or not birth.attempt) and
+                birth.host not in usable):
             if usable:
                 return self._start_birth()
             if small and self.engine.origin.needs:
@@ -231,8 +233,8 @@ class Life(PendingCalls):
         if self.worker is None:
             return f"could not be made: {self._birth_error!r}"
         host, ended = self.worker.host, Ended("host lost")
-        if self.cause:
-            return f"was lost on {host.name}: {self.cause}"
+        if self.cause or host.is_rejected:
+            return f"was lost on {host.name}: {self.cause or host.problem}"
         if host.is_leaving or not host.is_present:
             return f"was lost with its host {host.name}"
         with suppress(errors.Error):

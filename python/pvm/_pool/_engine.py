@@ -59,6 +59,7 @@ from ._records import End, Host, State
 from ._results import LargeResults, lost_values
 from ._spawner import Event, Spawner
 from ._status import Home, RunStatus
+from ._verdicts import VOID_TAGS, Verdicts
 
 COLLECT_S = 0.001
 RENEW_S = 0.5  # no event tells a mixed pool that a rescue has ended
@@ -90,6 +91,7 @@ class Engine(Loop):
         self.pool = Pool(self, max_workers, setup.max_tasks, bool(origin.needs))
         self.interrupts = Interrupts(self)
         self.delays = Delays(self)
+        self.verdicts = Verdicts(self)
         self.held: set[Call] = set()  # accepted, and waiting in a queue
         self._remotes: dict[int, _Remote] = {}  # by worker
         self._is_dispatch_due = False  # once the dependants of a large result are in the pool
@@ -159,7 +161,7 @@ class Engine(Loop):
         with self.lock:
             self._warns = True
             problems = [host.problem for host in pool.hosts.values()
-                        if host.problem and not host.is_too_small]
+                        if host.problem and not (host.is_too_small or host.is_rejected)]
             if pool.is_hopeless() and (refusal := self._refusal()):
                 raise Broken(refusal, "spawn")
         if problems and (has_named_hosts or self.failure):
@@ -274,7 +276,7 @@ class Engine(Loop):
         except errors.NoDaemon:
             pass  # the thread notices too, and the call is sent again
         except errors.Error as error:
-            self._fail_later(call, error)
+            self.fail_later(call, error)
             return False
         return True
 
@@ -285,7 +287,7 @@ class Engine(Loop):
             ended = Ended("host lost")
             with suppress(errors.Error):
                 ended = how_ended(tid) if is_known else ended
-            self._fail_later(call, errors.WorkerLost(describe_loss(call, host, ended), "submit"),
+            self.fail_later(call, errors.WorkerLost(describe_loss(call, host, ended), "submit"),
                              host)
 
         def recover() -> None:
@@ -301,9 +303,9 @@ class Engine(Loop):
 
     def refuse(self, call: Call, reason: str) -> None:
         if (needs := call.options.needs) and any(_needs.size_of(needs)):
-            return self._fail_later(call, (Stranded if call.attempt else errors.BadParam)(
+            return self.fail_later(call, (Stranded if call.attempt else errors.BadParam)(
                 _needs.refusal(needs, [reason], call.title), "submit"))
-        self._fail_later(call, (Stranded if call.attempt else errors.HostLost)(
+        self.fail_later(call, (Stranded if call.attempt else errors.HostLost)(
             f"{call.title} has no host to run on: {reason}. Name several hosts in host=, or none",
             "submit"))
 
@@ -350,6 +352,8 @@ class Engine(Loop):
             self.post(self.fail_all, Broken(self._refusal() or host.problem or (
                 f"the cluster of the login node {host.name} has left the virtual machine; create a "
                 "new executor"), "spawn"))
+        elif host.is_rejected:
+            self.post(self.notify_once, host.problem, f"{host.name} is left out: {host.problem}")
         elif self._warns and not host.is_too_small:
             self.post(log.warning, "%s", host.problem)
 
@@ -359,7 +363,7 @@ class Engine(Loop):
             return ""
         return _needs.refusal(self.origin.needs, [host.problem for host in hosts])
 
-    def _fail_later(self, call: Call, error: BaseException, host: str = "") -> None:
+    def fail_later(self, call: Call, error: BaseException, host: str = "") -> None:
         self._failing.add(call)
         self.post(self._fail, call, error, host)
 
@@ -458,6 +462,8 @@ class Engine(Loop):
         with self.lock:
             for message in messages:
                 tid, parts = message._source, message._parts
+                if tid in self.verdicts.rejected:
+                    continue
                 number, run_us, succeeded = p.RESULT_HEAD.unpack_from(parts[0])
                 # A nanosecond for each byte keeps large results out of backlogs and chunks.
                 run_us += message.nbytes >> 10 if len(parts) > 1 else BACKLOG_US
@@ -489,7 +495,7 @@ class Engine(Loop):
                 if succeeded and (call.stay or call.options.keep):
                     self.results.prepare(call, parts, host)
             except errors.WorkerLost as error:
-                self._fail_later(call, error.with_traceback(None), host)
+                self.fail_later(call, error.with_traceback(None), host)
                 continue
             call.deliver(parts, succeeded, run_us)
             self.run_status.delivered(call, parts, succeeded, run_us, host)
@@ -507,7 +513,9 @@ class Engine(Loop):
 
     def _handle_other(self, message: Message) -> None:
         tag, tid = message.tag, message._source
-        if tag == p.OUTPUT:
+        if tid in self.verdicts.rejected and tag in VOID_TAGS:
+            pass
+        elif tag == p.OUTPUT:
             self._show_output(self._starts.read(message._mid))
         elif tag == p.TASK_END:
             self._take_end(message.int())
@@ -562,6 +570,7 @@ class Engine(Loop):
             if worker:
                 place, call = self._remotes[tid].place, self.pool.call_of(tid)
                 is_lost = worker.state is not State.ENDING
+                self.verdicts.rejected.discard(tid)
                 if worker.state is State.STARTING:
                     self.installer.note_failure(worker.host.name, output)
                     self.installer.doubt(worker.host.name, place)
@@ -679,6 +688,10 @@ class Engine(Loop):
         if warning:
             self.notify_once((host, warning), f"{host.name}: {warning}")
 
+    def _take_rejected(self, tid: int, problem: str, has_begun: bool) -> None:
+        with self.lock:
+            self.verdicts.take_unfit(tid, problem, has_begun)
+
     def _take_begun(self, tid: int, number: int) -> None:
         if call := self.pool.calls.get(number):
             time_s = time.monotonic() + (call.options.timeout or 0)
@@ -744,6 +757,7 @@ class Engine(Loop):
 _FROM_WORKER: Handlers = {
     p.FAILED: Engine._take_failed,
     p.PARKED: Engine._take_parked,
+    p.REJECTED: Engine._take_rejected,
     p.BEGUN: Engine._take_begun,
     p.CUT: Engine._take_cut,
     p.RETURNED: Engine._take_returned,

@@ -46,6 +46,7 @@ class Loop(ABC):
         self.hosts: dict[int, str] = {}
         self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
         self.copies: Copies | None = None  # of the folder, if this process has made them
+        self._known_names: set[str] = set()  # of all hosts that it has had
         self._host_lines: list[str] = []
         self._job: str | None = None
         self._told: set[object] = set()  # the topics of warnings
@@ -207,6 +208,10 @@ class Loop(ABC):
         self.channel.check()
         table = {row.hi_tid: row.hi_name for row in _host_marks.usable(self._job)}
         new = {tid: name for tid, name in table.items() if self.hosts.get(tid) != name}
+        for tid, name in list(new.items()):
+            if name in self._known_names and machine.is_namesake(name):
+                del table[tid], new[tid]
+        self._known_names.update(new.values())
         if new:
             self.channel.notify(lib.PvmHostDelete, p.HOST_END, list(new))
         self.hosts, self._host_lines = table, machine.other_hosts()
@@ -215,7 +220,7 @@ class Loop(ABC):
     def _open(self) -> None:
         channel = p.Channel()
         with self.lock:
-            self.channel, self.hosts = channel, {}
+            self.channel, self.hosts, self._known_names = channel, {}, set()
             self.connected()
             channel.notify(lib.PvmHostAdd, p.HOSTS_ADDED, [])
             self.read_hosts()
@@ -238,8 +243,6 @@ class Loop(ABC):
         while True:
             while self._posted:
                 self._posted.popleft()()
-            if self.installer.environment:
-                self.installer.environment.watch()
             sleep_s = min(self.advance(), _process.SLEEP_S)
             for wait in self._waits and [wait for wait in self._waits if wait[0]()]:
                 self._waits.remove(wait)

@@ -176,9 +176,7 @@ class Chunk(Piece):
     """Several items in one call. Those that it does not finish go on as single calls."""
 
     def __init__(self, owner: "Map", items: list[Item], index: int) -> None:
-        entries = deque([item.prefix, *item.parts] if type(item) is Arguments else item
-                        for item in items)
-        super().__init__(owner, (pickle.dumps(entries, PROTOCOL),), index)
+        super().__init__(owner, _parts_of(items), index)
         self.flags, self.retries = p.CHUNK, 0
         self._items, self.count = items, len(items)
         self._count = 0  # of the items that have their values
@@ -198,6 +196,7 @@ class Chunk(Piece):
         """An item takes long. The worker has sent the values before it, and dropped the rest."""
         self._add(values)
         self._spread_items(len(self._items) - returned, self.options.retries)
+        self.parts = _parts_of(self._items)  # in case it has to run again
 
     def set_result(self, result: Any) -> None:
         values, failure = result
@@ -416,6 +415,12 @@ class Map(Results):
             if call.cancel() or cause is not None:
                 unwanted.append(call)
         self.engine.interrupt_calls(unwanted, cause)
+
+
+def _parts_of(items: list[Item]) -> Parts:
+    entries = deque([item.prefix, *item.parts] if type(item) is Arguments else item
+                    for item in items)
+    return pickle.dumps(entries, PROTOCOL),
 
 
 def _fits_chunk(item: Item) -> bool:

@@ -585,7 +585,7 @@ class Pool:
         for host in self.hosts.values():
             if host.name not in names:
                 host.is_present, host.problem, host.cpus, host.failures = False, "", 0, 0
-                host.is_too_small, host.cluster, host.room = False, None, 0
+                host.is_too_small, host.is_rejected, host.cluster, host.room = False, False, None, 0
         self._balance_workers()
 
     def clusters(self) -> list["Cluster"]:

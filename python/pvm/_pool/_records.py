@@ -44,6 +44,7 @@ class Host:
         self.is_busy = False  # with other users: _delays.py
         self.problem = ""  # why no worker starts there
         self.is_too_small = False  # for the needs; `problem` says what it has
+        self.is_rejected = False  # `problem` is a bad verdict: _verdicts.py
         self.epoch = -1  # of the call for which a worker was last replaced there
         self.room = 0  # for workers with needs; 0 = not known yet
         self.cpus = self.target = self.spawning = self.failures = 0

@@ -16,7 +16,7 @@ from .._api import _protocol as p
 from .._base import _launch, _session
 from .._deploy._installer import Place, Unfit, is_local
 from .._worker import _own_folder
-from .._worker._origin import for_worker
+from .._worker._origin import Origin, for_worker, without_secrets
 from ._cluster import Cluster
 from ._pool import Spawn
 from ._records import Host
@@ -33,6 +33,7 @@ class Spawner:
         self._suppliers: list[threading.Thread] = []
         self._compared: set[str] = set()  # the hosts whose folder was compared with the client's
         self._on_client: set[str] = set()  # the hosts on the client's computer
+        self._with_own_python: set[str] = set()  # the hosts that have python= or setup=
         self._is_on_login_node = False  # one of them has slurm=
         self._task_cpus: dict[str, int] = {}  # by host: what a batch job gives each of its tasks
 
@@ -64,6 +65,9 @@ class Spawner:
                 if facts.get("policy") == "parts":
                     cpus[name] = 0
                     clusters[name] = Cluster(self._engine, host, tid, facts.get("size", 0))
+                self._with_own_python.discard(name)
+                if facts.get("python") or facts.get("setup"):
+                    self._with_own_python.add(name)
                 if self._is_on_client(facts):
                     self._on_client.add(name)
                 given = os.getenv("SLURM_CPUS_PER_TASK", "")
@@ -101,6 +105,10 @@ class Spawner:
         except errors.Error as error:
             return partial(self._not_spawned, spawn, str(error))
 
+    def _origin_for(self, host: str) -> Origin:
+        origin = self._engine.origin_on(host)._replace(keeps_packages=host in self._with_own_python)
+        return origin if is_local(host) else without_secrets(origin)
+
     def _spawn_in(self, channel: p.Channel, spawn: Spawn, place: Place) -> Event:
         name = spawn.host.name
         try:
@@ -110,7 +118,7 @@ class Spawner:
             return partial(self._not_spawned, spawn, str(error))
         channel.check()
         needs = spawn.special.needs if spawn.special else None
-        origin = for_worker(self._engine.origin_on(name), needs)
+        origin = for_worker(self._origin_for(name), needs)
         arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, home=place.home,
                                              folder="" if origin.folder_names else origin.folder)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node

@@ -21,6 +21,7 @@ from . import _remote_main
 from ._object_refs import (LARGE_BYTES, Contents, Copies, Held, JobRefs, ObjectRefs,
                            PartsWithRefs, Pickled, PutContents)
 from ._remote_main import Code, Variables
+from ._settings import outbox
 from ._sharing import objects_in
 from ._sources import imports
 
@@ -186,6 +187,9 @@ class Packer:
         try:
             if (data := _pickling.plain(self.fn, _refuse_large)) is None:
                 variables, data = self.apart(self.fn, refs)
+            if outbox.values:
+                variables = *self._snapshot.settings(), *variables
+            if variables:
                 refs.blobs += self._snapshot.blobs
             if self._is_initializer:
                 data = refs.spilled_pickle(data)
@@ -290,6 +294,8 @@ class Functions:
         # Only their calls keep these functions alive, so that the blobs are freed with the calls.
         self._with_blobs = weakref.WeakValueDictionary[object, Function]()
         self._script: "Script | None" = None
+        self.check: Callable[[], None] | None = None  # raises if no call may be made
+        self.is_look_due = True  # a thorough one, at the state of the user's modules
 
     @property
     def script(self) -> "Script":
@@ -323,17 +329,27 @@ class Functions:
         imports.take_news()
         return Packer(self, type(obj)).contents(obj, PutContents())
 
+    def _can_send(self, obj: object) -> bool:
+        try:
+            Packer(self, type(obj)).apart(obj, self.code_refs())
+        except Exception:
+            return False
+        return True
+
     def get(self, packer: Packer) -> Function:
-        fn, epoch = packer.fn, imports.epoch()
+        if self.check:
+            self.check()
+        outbox.update(self.is_look_due, self._can_send)
+        fn, epoch, self.is_look_due = packer.fn, imports.epoch(), False
         if (fixed := self._fixed.get(id(fn))) and fixed.function.epoch == epoch:
             for read, value in fixed.readings:
                 if read() is not value:
                     break
             else:
                 return fixed.function
-        readings: list[Reading] = []
+        readings = [Reading(partial(getattr, outbox, "values"), outbox.values)]
         try:
-            is_fixed = _is_fixed(fn, readings, set(), self._constants)
+            is_fixed = not outbox.uses_script and _is_fixed(fn, readings, set(), self._constants)
         except ValueError:  # an empty cell
             is_fixed = False
         code = packer.code(refs := self.code_refs())
@@ -358,6 +374,7 @@ class Functions:
             self._known[key], self._sizes[key] = function, len(function.data)
 
     def initializer(self, fn: Callable[[], object]) -> tuple[bytes, list[Blob]]:
+        outbox.update(True, self._can_send)
         refs = self.code_refs()
         code = Packer(self, fn, is_initializer=True).code(refs)
         return pickle.dumps(code, PROTOCOL), refs.blobs

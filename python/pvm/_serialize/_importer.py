@@ -31,12 +31,12 @@ from importlib.util import decode_source, spec_from_file_location
 from types import CodeType, ModuleType
 from typing import Any
 
-from .. import _core
+from .. import _core, errors
 from .._api import _hooks
 from .._api import _protocol as p
 from .._base import _folder, _logs
 from .._base._imported import find_on_host, is_installed, top_of
-from . import _compiled, _sources
+from . import _compiled, _settings, _sources
 from ._data_watch import files_in
 from ._module_merge import note_import
 from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
@@ -84,13 +84,14 @@ class _Loader(SourceFileLoader):
         return code
 
     def exec_module(self, module: ModuleType) -> None:
-        if hook := _hooks.loader_for(self.name, self.source.hook, self._hosts):
-            hook.name, hook.path = self.name, self.file_for_hook()
-            hook.exec_module(module)
-        else:
-            super().exec_module(module)
-        _imported.add(self.name)
-        note_import(module)
+        with _settings.around_import(self.name):
+            if hook := _hooks.loader_for(self.name, self.source.hook, self._hosts):
+                hook.name, hook.path = self.name, self.file_for_hook()
+                hook.exec_module(module)
+            else:
+                super().exec_module(module)
+            _imported.add(self.name)
+            note_import(module)
         for warning in self.source.warnings:
             _logs.warn_once(warning)
 
@@ -165,6 +166,10 @@ def _warn_of_size(clients: str, name: str) -> None:
                     "MiB; copy it to each host")
 
 
+def _refuse_import(problem: str) -> None:
+    raise errors.Error(problem, "submit")
+
+
 class Importer:
     """Stands first in sys.meta_path."""
 
@@ -178,7 +183,9 @@ class Importer:
         self._client, self._context = client, context
         self._pid = os.getpid() if setup else 0  # of the worker
         self._own_path = setup.path if setup else []
-        self._versions = Comparison(setup.versions if setup else {}, host)
+        self.versions = Comparison(setup.versions if setup else {}, host,
+                                   partial(self.ask_client, "is_imported"))
+        self.reject: Callable[[str], object] = _refuse_import  # takes why this host is unfit
         self._answers: p.Channel | None = None
         self._tags = itertools.count(1)
         self._first_path = set(sys.path)
@@ -272,8 +279,8 @@ class Importer:
     def _check_hosts_own(self, name: str, place: str, is_file: bool, has_client: bool) -> None:
         package = name.rpartition(".")[0]
         if has_client:
-            if is_file:
-                self._versions.check(name, place)
+            if is_file and (problem := self.versions.check(name, place)):
+                self.reject(problem)
         elif _folder.is_in_copy(place):
             pass
         elif package in self._packages and place.startswith(self._packages[package][1]):

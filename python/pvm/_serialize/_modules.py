@@ -20,6 +20,7 @@ from ._data_watch import DataWatch, Files, data_in, files_in
 from ._patches import notebook_shell
 from ._saves import Saves
 from ._sources import Source, Version, at_epoch, digest_of_file, imports
+from ._versions import OwnImports
 
 FILES_MIB = 32  # travel with a package, the smallest files first
 NAMED_FILES = 3  # in a warning
@@ -155,6 +156,7 @@ class Modules:
         # The histories of the modules that only calls import, by name and folder.
         self._unimported: dict[tuple[str, str], list[tuple[int, Version]]] = {}
         self._data, self._saves = DataWatch(), Saves()
+        self._own_imports = OwnImports()
         self.edits = self._data.edits  # a question too
         # A worker's import of these has made this executor, and so would that of each new worker.
         self._makers = [*filter(_is_being_imported, [*sys.modules])] if _session.to_parent else []
@@ -241,6 +243,10 @@ class Modules:
                     names.append(name)
         return names, warnings
 
+    def is_imported(self, module: str) -> bool:
+        """By the user's own code."""
+        return module in self._own_imports.find()
+
     def watch(self, folder: str) -> int | None:
         """Returns the first serial number for edits(), or None if the files never change."""
         imports.follow(self._data)
@@ -251,6 +257,7 @@ class StoredModules(Modules):
     def __init__(self) -> None:
         super().__init__(follows_saves=False)
         self.epoch = 0
+        self.imported: set[str] = set()
         self._history: dict[str, list[tuple[int, Source]]] = {}
         self._packages: dict[str, Package] = {}
         self._neighbours: dict[str, Neighbours] = {}
@@ -287,6 +294,9 @@ class StoredModules(Modules):
 
     def neighbours(self, folder: str) -> Neighbours:
         return self._neighbours.get(folder) or Neighbours(_NO_FILES, {})
+
+    def is_imported(self, module: str) -> bool:
+        return module in self.imported
 
     def watch(self, folder: str) -> None:
         return None

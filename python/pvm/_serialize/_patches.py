@@ -186,11 +186,9 @@ class Watch:
         patched = [(slot, function) for slot, function in own
                    if function.__code__ not in self._imported and not (  # as by dataclasses:
                        function.__code__.co_filename == "<string>" and slot.endswith("__"))]
-        replaced = [slot for slot, value in slots.items() for function in _functions_in(value)[:1]
-                    if function.__globals__.get("__name__") == "__main__"]
         text = self._version.read_again()
         is_edited = text != (self._source or self._version).text
-        if not (is_edited or patched or replaced or self._changed_imports or self._source):
+        if not (is_edited or patched or self._changed_imports or self._source):
             return None
         source = old = self._source or self._version.source
         if text is not None and (is_edited or old.problem):
@@ -198,7 +196,7 @@ class Watch:
         if source.digest != self._version.source.digest:
             imported = Text(self._version.source.compiled())
             patched += [pair for pair in own if not imported.differs(*pair)]
-        self._source = source._replace(warnings=(*self._explain(source, patched, replaced),
+        self._source = source._replace(warnings=(*self._explain(source, patched),
                                                  *self._explain_imports(source.text)))
         return None if self._source == old else self._source
 
@@ -218,15 +216,11 @@ class Watch:
                                 digest=digest([old.digest, text]))
         return old
 
-    def _explain(self, source: "Source", patched: list[tuple[str, FunctionType]],
-                 replaced: list[str]) -> Iterator[str]:
+    def _explain(self, source: "Source", patched: list[tuple[str, FunctionType]]) -> Iterator[str]:
         text, name = Text(source.compiled()), self._version.name
         for slot in sorted({slot for slot, function in patched if text.differs(slot, function)}):
             yield (f"{name}.{slot} has other code in the client than in {source.path}, and a "
                    f"worker has that of the file; importlib.reload({name})")
-        for slot in filter(text.codes.__contains__, replaced):
-            yield (f"the script has replaced {name}.{slot}, but a worker has that of "
-                   f"{source.path}, unless the initializer replaces it too")
 
     def _explain_imports(self, text: bytes) -> Iterator[str]:
         """After `from model import K` a change of model leaves K behind, but not in a worker."""

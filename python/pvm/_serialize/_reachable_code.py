@@ -5,14 +5,12 @@ It follows globals, closures, attributes of modules, members of classes and the 
 objects. It also notes the values of the variables that this code names. These are kept apart, since
 they may differ between two runs for good reasons, as a time does.
 """
-import dis
 import gc
 import sys
 from collections import deque
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from contextlib import suppress
 from functools import cache
-from importlib.util import resolve_name
 from types import CodeType, FrameType, FunctionType, ModuleType
 from typing import Any, NamedTuple
 
@@ -22,6 +20,7 @@ from .._base._imported import top_of
 from . import _sources
 from ._by_value import names_in
 from ._saves import Saves
+from ._sources import imports_in
 
 DATA_OBJECTS_MAX = 100_000  # looked into, in search of code
 
@@ -40,20 +39,6 @@ def _title(module: str, name: str) -> str:
 
 def _joined(found: dict[str, set[bytes]]) -> Digests:
     return {name: digest(digests) for name, digests in found.items()}
-
-
-def imports_in(code: CodeType, package: str) -> Iterator[str]:
-    """The modules that its import statements may mean, with their packages."""
-    steps = [step for step in dis.get_instructions(code) if step.opname != "EXTENDED_ARG"]
-    for level, members, step in zip(steps, steps[1:], steps[2:]):
-        if step.opname == "IMPORT_NAME":
-            with suppress(ImportError, TypeError):
-                words = resolve_name("." * level.argval + step.argval, package).split(".")
-                yield from (".".join(words[:count + 1]) for count in range(len(words)))
-                yield from (".".join([*words, member]) for member in members.argval or ())
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from imports_in(inner, package)
 
 
 class _Search:

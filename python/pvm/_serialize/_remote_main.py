@@ -4,7 +4,8 @@
 The worker's __main__ is one namespace for all code of the script, as in a spawned process. A call
 brings a Variable for each global that it may use. The worker loads it only if its stamp is new, so
 what earlier calls did to it stays until the client changes it. A Variable whose name has a colon is
-an object of a module (_module_objects.py).
+an object of a module (_module_objects.py), and one whose name has a dot holds the Settings of a
+module (_settings.py).
 
 Stored jobs call the functions below when they are unpickled, so names and arguments must stay.
 """
@@ -22,6 +23,7 @@ from typing import Any, NamedTuple
 from .. import errors
 from .._api._pickling import Namespace
 from .._base import _folder, _logs
+from . import _settings
 
 
 class Variable(NamedTuple):
@@ -108,6 +110,7 @@ class RemoteMain:
         for variable in variables:
             if not (self._actor and self._is_actors(variable)):
                 self._load(variable, known)
+        _settings.apply_due()
 
     def has(self, name: str) -> bool:
         return name in self._loaded or name in script_globals()
@@ -131,6 +134,8 @@ class RemoteMain:
         name, loaded = variable.name, self._loaded.get(variable.name)
         if not loaded and name in script_globals() and not name.startswith("__"):
             self.initialized.add(name)
+        if name.endswith(_settings.SUFFIX):
+            return False
         if name in self.initialized and not (loaded and loaded.stamp == variable.stamp):
             _logs.warn_once(f"the actor {self._actor} keeps its own {name.replace(':', '.')}, also "
                             "for an argument that uses the script's newer one; pass the value, or "
@@ -165,7 +170,10 @@ class RemoteMain:
                 _folder.screen(f"the global {name.replace(':', '.')}", value)
             loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses, content)
             self.changes += 1
-            if name not in self.initialized and ":" not in name:
+            if isinstance(value, _settings.Settings):
+                _settings.receive(value)
+                _settings.apply_due()
+            elif name not in self.initialized and ":" not in name:
                 script_globals()[name] = value
         known[stamp] = loaded
         return loaded

@@ -28,6 +28,7 @@ from ._named_objects import REFUSALS, name_refused, named, stand_in
 from ._by_value import ToWorker
 from ._object_refs import ObjectRefs
 from ._remote_main import Unsendable, Variable, Variables, remote_main, script_globals
+from ._settings import SUFFIX, Settings, outbox
 
 _STEADY_LOOKS = 2  # after which a global that has changed before is worth a Table again
 _VALUES = ATOMS | {tuple, frozenset, CodeType, ModuleType, pickle.PickleBuffer}
@@ -51,6 +52,8 @@ def _has_identity(obj: Any) -> bool:
 
 
 def _value(name: str, default: object) -> object:
+    if name.endswith(SUFFIX):
+        return outbox.values.get(name, default)
     return value_of(name, default) if ":" in name else script_globals().get(name, default)
 
 
@@ -116,7 +119,7 @@ class _Sent:
 
     def is_unchanged(self) -> bool:
         value = _value(self.variable.name, self)
-        if self._is_alias:
+        if self._is_alias or (type(value) is Settings and not value.uses_script):
             return value is self.value
         if type(value) in ATOMS:
             return value is self.value or ({type(value), type(self.value)} in ({int}, {str}) and
@@ -166,7 +169,7 @@ class _GlobalPickler(_OfGlobal):
             return self.uses.setdefault(owner[0], len(self.uses)), owner[1]
         self.seen.add(id(obj))
         self.objects.append(obj)
-        if ":" not in self.name and is_source(obj) and not index.key_of_source(obj):
+        if self.name.isidentifier() and is_source(obj) and not index.key_of_source(obj):
             self._snapshot.warn_of_generator(self.name)
         return None
 
@@ -211,6 +214,13 @@ class Snapshot:
         found: dict[str, Variable | None] = {}
         with self._script.lock:
             self._gather(pickler.needs, pickler.stored, found)
+        return tuple(filter(None, found.values()))
+
+    def settings(self) -> Variables:
+        """Those of the user's modules, with all that they need."""
+        found: dict[str, Variable | None] = {}
+        with self._script.lock:
+            self._gather(outbox.values, set(), found)
         return tuple(filter(None, found.values()))
 
     def warn_of_generator(self, name: str) -> None:

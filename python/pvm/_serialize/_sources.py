@@ -10,16 +10,16 @@ an executor takes the new text (_modules.py).
 import marshal
 import os
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from functools import cache, cached_property, lru_cache
 from importlib.machinery import EXTENSION_SUFFIXES, ModuleSpec, PathFinder, SourceFileLoader
-from importlib.util import MAGIC_NUMBER, cache_from_source
+from importlib.util import MAGIC_NUMBER, cache_from_source, resolve_name
 from time import monotonic, time
 from types import CodeType, ModuleType
 from typing import Any, NamedTuple, Protocol, TypeVar
 
-from .._api import _first_values, _hooks
+from .._api import _first_values, _hooks, _module_state
 from .._api._pickling import Names, Namespace
 from .._base._imported import find_on_host, is_installed, top_of
 from .._base._locks import Lock
@@ -273,6 +273,31 @@ def read(name: str, spec: ModuleSpec | None) -> Version | None:
     return Version(name, spec, path) if spec and path else None
 
 
+def imports_in(code: CodeType, package: str) -> Iterator[str]:
+    """The modules that its import statements may mean, with their packages."""
+    import dis
+    steps = [step for step in dis.get_instructions(code) if step.opname != "EXTENDED_ARG"]
+    for level, members, step in zip(steps, steps[1:], steps[2:]):
+        if step.opname == "IMPORT_NAME":
+            with suppress(ImportError, TypeError):
+                words = resolve_name("." * level.argval + step.argval, package).split(".")
+                yield from (".".join(words[:count + 1]) for count in range(len(words)))
+                yield from (".".join([*words, member]) for member in members.argval or ())
+    for inner in code.co_consts:
+        if isinstance(inner, CodeType):
+            yield from imports_in(inner, package)
+
+
+def running_script() -> list[tuple[CodeType, int]]:
+    """The code of the script that this thread is in, with the offsets that it has reached."""
+    found, frame = [], sys._getframe().f_back
+    while frame:
+        if frame.f_globals.get("__name__") == "__main__":
+            found.append((frame.f_code, frame.f_lasti))
+        frame = frame.f_back
+    return found
+
+
 class FileWatch(Protocol):
     @property
     def due_s(self) -> float:
@@ -294,6 +319,8 @@ class Imports:
         self.history: dict[str, list[tuple[int, Version]]] = {}  # each with its first epoch
         self.file_watches: set[FileWatch] = set()  # of executors, until they end
         self.began_s = time()
+        # The modules whose state right after the import is unknown, with running_script().
+        self.unseen: list[tuple[_module_state.State, list[tuple[CodeType, int]]]] = []
         self._epoch = 0
         self._count = 0  # of sys.modules at the last take_news(); 0 once an import has begun
         self._lock = Lock()
@@ -316,6 +343,8 @@ class Imports:
     def find_spec(self, name: str, path: Sequence[str] | None,
                   target: Any = None) -> ModuleSpec | None:
         """Asks the finders behind it itself, since one may answer only once."""
+        if target is not None:  # a reload
+            self.take_news()
         self._count = 0
         later = sys.meta_path[sys.meta_path.index(self) + 1:] if self in sys.meta_path else []
         for finder in () if top_of(name) in sys.stdlib_module_names else later:
@@ -416,6 +445,10 @@ class Imports:
         if name in self.history and not brought:
             version.reloads = len(self.history[name])
         self._add(name, version)
+        if not brought and getattr(spec, "_initializing", False):
+            _first_values.note_after_import(spec)
+        elif not brought and (state := _module_state.adopt(name)):
+            self.unseen.append((state, running_script()))
         if not brought and isinstance(spec.loader, SourceFileLoader) and version.is_python:
             self._watches[name] = Watch(version, self.names_of(name), self.doubt)
 

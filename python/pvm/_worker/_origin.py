@@ -19,6 +19,7 @@ from ._needs import Needs, size_of
 # A worker is spawned with each of the client's variables as the value of one of these, and with
 # the client's computer, so that it can act on them before it becomes a task.
 _BROUGHT, _COMPUTER = b"PVM_BROUGHT_", b"PVM_BROUGHT_FROM"
+_NAMED = b"PVM_BROUGHT_NAMES"  # those of env=, with = between them
 SUBPROCESS_VARIABLE = "PVM_SUBPROCESS"  # the code that START_LINE of _cache.py runs
 # Variables that the loader, the C library or Python read only at the start of a process.
 _ACT_AT_START = (b"PYTHON", b"LD_", b"DYLD_", b"LANG", b"LC_", b"LOCPATH", b"GCONV_PATH", b"TZ",
@@ -49,6 +50,8 @@ class Origin(NamedTuple):
     top: str = ""  # unused, but stored jobs have the fields in this order
     is_watched: bool = False  # see _folder.py
     result_log: tuple[str, str, str] | None = None  # a _result_log.Log
+    per_host: tuple[str, ...] = ()
+    keeps_packages: bool = False  # the user has chosen the host's Python, by python= or setup=
 
 
 def this_computer() -> bytes:
@@ -70,15 +73,18 @@ def _umask() -> int:
 
 
 def of_this_process(changes: Mapping[str, str] = {}, needs: Needs | None = None,
-                    is_outlived: bool = False) -> Origin:
-    """Workers that outlive this process stay out of its cgroup."""
+                    is_outlived: bool = False, named: Mapping[str, str] = {}) -> Origin:
+    """Workers that outlive this process stay out of its cgroup. Unlike the `changes`, the `named`
+    variables hold on every host."""
     import linecache
     import multiprocessing
     import subprocess
+    changes = {**changes, **named}
     own = [entry for entry in _core.environment()
            if os.fsdecode(entry.partition(b"=")[0]) not in (*changes, SUBPROCESS_VARIABLE)]
     own += [os.fsencode(f"{name}={value}") for name, value in changes.items()]
     variables = [b"%s%d=%s" % (_BROUGHT, *pair) for pair in enumerate(own)]
+    variables += [_NAMED + b"=" + os.fsencode("=".join(named))] if named else []
     variables.append(_accounts.describe([*own_path(), _launch.current_folder() or "/"]))
     computer = this_computer()
     limits = {kind: resource.getrlimit(kind)[0] for name, kind in vars(resource).items()
@@ -91,6 +97,19 @@ def of_this_process(changes: Mapping[str, str] = {}, needs: Needs | None = None,
                   bytes(multiprocessing.current_process().authkey),
                   multiprocessing.get_start_method(allow_none=True), needs,
                   _core.allowance(not is_outlived))
+
+
+def without_secrets(origin: Origin) -> Origin:
+    """For another computer."""
+    named = _by_name(origin.variables).get(_NAMED, b"").split(b"=")
+
+    def withhold(entry: bytes) -> bytes:
+        key, _, variable = entry.partition(b"=")
+        is_users = key.startswith(_BROUGHT) and key.removeprefix(_BROUGHT).isdigit()
+        if not is_users or variable.partition(b"=")[0] in named:
+            return entry
+        return key + b"=" + _core.withhold(variable)
+    return origin._replace(variables=list(map(withhold, origin.variables)))
 
 
 def for_worker(origin: Origin, needs: Needs | None) -> Origin:
@@ -107,6 +126,11 @@ def for_worker(origin: Origin, needs: Needs | None) -> Origin:
 
 
 # ---- in the worker ----
+
+def withheld_names() -> list[str]:
+    return sorted(os.fsdecode(entry.partition(b"=")[0]) for entry in _core.environment()
+                  if _core.is_withheld(entry))
+
 
 def is_here(origin: Origin) -> bool:
     return origin.computer == this_computer()
@@ -198,6 +222,7 @@ def adopt_environment() -> None:
     if is_same_computer:
         del os.environ[_accounts.VARIABLE]
     conda = own.pop(_launch.CONDA_VARIABLE, None)
+    named = own.pop(_NAMED, b"").split(b"=")
     brought = [own.pop(name) for name in list(own) if name.startswith(_BROUGHT)]
     at_start = dict(own)
     if sys.flags.utf8_mode and own.get(b"LC_CTYPE") == b"C.UTF-8":
@@ -206,6 +231,7 @@ def adopt_environment() -> None:
     if conda:
         _put_first(conda, brought, merged)
         at_start = {name: value for name, value in at_start.items() if value or name in merged}
+    merged.update((name, value) for name, value in _by_name(brought).items() if name in named)
     _leave_out_foreign(merged)
     if any(name.startswith(_ACT_AT_START) for name, _ in merged.items() ^ at_start.items()):
         os.execve(sys.executable, _launch.with_own_home(sys.orig_argv), merged)

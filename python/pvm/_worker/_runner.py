@@ -127,6 +127,7 @@ class Runner:
         self._functions: dict[int, Function] = {}
         self._chunk: _Chunk | None = None  # while it runs
         self._is_initialized = False
+        self.has_begun = False  # the function of the present call
         _accounts.guard()
         sys.path[:0] = map(_folder.into_copy, setup.path)
         self.importer = Importer(channel.parent, channel.context, host, None, setup)
@@ -179,7 +180,7 @@ class Runner:
     def run(self, parts: Parts, number: int, key: int, flags: int) -> Parts | None:
         """Runs an ITEM and returns its pickled result, or raises what it has raised. None if it has
         given the item back, because the item needs other code or a value that was lost."""
-        function = self._functions[key]
+        function, self.has_begun = self._functions[key], False
         try:
             if function.epoch != self.importer.epoch and not self._move_to(function.epoch, number):
                 return None
@@ -189,6 +190,7 @@ class Runner:
         except ValueLost as lost:
             self.channel.tell(p.MISSING, number, lost.key)
             return None
+        self.has_begun = True
         if flags & p.TIMED:
             self.channel.tell(p.BEGUN, number)
         if flags & p.JOINT:

@@ -279,6 +279,18 @@ def test_a_threshold_of_an_executor_holds_for_the_host_of_its_line(lab):
     assert re.search(r"box\+2202.*900 TiB", outcome.err), outcome
 
 
+def test_an_executor_does_not_take_a_namesake_for_its_host(lab):
+    script = """if True:
+        import os, pvm
+        with pvm.Executor(hosts=["box:2201"]) as pool:
+            for port in 2201, 2202:
+                os.system(f"pvm delete box >&2; pvm add box:{port} >&2")
+                future = pool.options(host="box").submit(lambda: os.uname().nodename)
+                print(type(future.exception()).__name__ if future.exception() else future.result())
+        """
+    assert lab.sh(shlex.join([sys.executable, "-c", script])).out.split() == ["one", "HostLost"]
+
+
 def test_add_takes_an_ssh_command_without_quotes(lab):
     lab.sh("pvm add ssh root@box -Cp 2202 -L 8080:localhost:80 slots=3 one "
            "ssh -o 'ProxyCommand=ssh -W %h:%p box' bob@two")
