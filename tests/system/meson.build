@@ -62,6 +62,9 @@ if is_variable('pvm3_dep')
                                       gnu_symbol_visibility: 'default',
                                       override_options: unsanitized)
   endif
+  if platform == 'linux' and is_variable('run_dep')
+    system_programs += executable('watched', 'watch/watched.c', dependencies: [run_dep, o0])
+  endif
   if have_pvmd
     system_programs += executable('attack_host', 'security/attack_host.c',
                                   c_args: ['-D_GNU_SOURCE'], include_directories: src_inc,

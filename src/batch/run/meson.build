@@ -38,6 +38,7 @@ if have_os
     'storing/placement_facts.c', 'storing/placement_rule.c', 'storing/replaced.c',
     'storing/result_log.c', 'storing/returned.c',
     'storing/appending.c', 'storing/write_log.c', 'storing/writers.c', 'storing/writers_rule.c',
+    'watch/watch.c',
     'files/collect.c', 'files/plan.c',
     'files/renewal.c', 'files/snapshot.c',
     'files/baseline.c', 'files/folder_copy.c',

@@ -38,6 +38,7 @@
 #include "runs/verbs/survey.h"
 #include "runs/verbs/verbs.h"
 #include "settings/settings.h"
+#include "system/open_hook.h"
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -282,6 +283,11 @@ static int as_verb(char **words)
     return finish(status, &error, false);
 }
 
+static int as_watched_program(char **words)
+{
+    return open_hook_main(words + 1);
+}
+
 static int as_loader(char **words)
 {
     return load_main(words[0], words + 1);
@@ -397,6 +403,7 @@ static const struct role {
     {LOAD_OPTION, 3, ANY, SETUP_NONE, as_loader},
     {LOAD_PLAN_OPTION, 3, ANY, SETUP_NONE, as_loader},
     {LOAD_LIBRARY_OPTION, 3, ANY, SETUP_NONE, as_loader},
+    {OPEN_HOOK_OPTION, 4, ANY, SETUP_NONE, as_watched_program},
     {BORROW_OPTION, 2, 2, SETUP_COMMAND, as_borrower},
 
     {VISIT_OPTION, 1, 1, SETUP_PROCESS, as_visitor},

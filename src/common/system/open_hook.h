@@ -1,18 +1,56 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A library for LD_PRELOAD that fills the record of base/open_record.h. The entry of a task
- * preloads it (run/copies/site.h), and the task's children inherit it. It is installed beside PVM's
- * MPI libraries.
+/*
+ * The recorder, which fills the record of base/open_record.h. It watches a program in one of two
+ * ways, which it chooses anew at each exec.
  *
- * It stands in for the C library's calls that open, create, remove or look for a file, and so sees
- * C, C++, Fortran, Python and their libraries. It does not see a statically linked program, a
- * direct system call, or a file whose real path is outside FOLDER_HERE.
+ * Most programs preload the library OPEN_HOOK, which is installed beside PVM's MPI libraries. It
+ * stands in for the C library's calls that take a path, and so sees C, C++, Fortran, Rust, Python
+ * and their libraries. It puts itself back into an environment that has lost it.
  *
- * Only linux/ has it. */
+ * Static, Go and 32-bit programs would bypass or refuse it. These start as
+ *     HELPER --watch-program RECORD TURN FILE ARGV0 ARGUMENT...
+ * The helper installs a seccomp filter, and becomes the program. A process of its own, the
+ * *watcher*, notes each call and lets it go on. It ends with the last of the program's descendants.
+ *
+ * These are left out:
+ *   - /proc, /sys, /dev, and Python's __pycache__;
+ *   - misses in the system's directories, such as /usr and /etc;
+ *   - hits on root's files outside the home, except on programs that are executed, and on the
+ *     top-level modules of site-packages and dist-packages. For root itself, only the files in the
+ *     system's directories count as such.
+ *
+ * Neither way sees io_uring, and the library does not see a system call in assembly language.
+ * Only linux/ has a recorder.
+ */
 #ifndef SYSTEM_OPEN_HOOK_H
 #define SYSTEM_OPEN_HOOK_H
 
+#include "base/open_record.h"
+
 #define OPEN_HOOK "libpvm-opens.so"
-#define OPEN_HOOK_FIRST "PVMFOLDERUNHOOKED" /* is set until a process of the task has loaded it */
+#define OPEN_HOOK_OPTION "--watch-program"
+#define OPEN_WATCHER_NAME "pvm-watcher" /* as `ps` shows it */
+/* The record's |turn|. After a "-", the library removes its variables from the program's sight. */
+#define OPEN_HOOK_TURN "PVMFOLDERTURN"
 #define OPEN_HOOK_ASAN_OPTION "verify_asan_link_order=0"
+/* The library's `bool (bool is_paused)`, for the calling thread. It returns the old state. */
+#define OPEN_HOOK_PAUSE "pvm_opens_pause"
+
+extern const bool open_hook_exists;
+
+/* The arguments of execve(). */
+struct open_start {
+    const char *path;
+    char *const *argv, *const *environment;
+};
+
+/* Changes |start| so that the program is watched, or notes the gap. It will start in |directory|,
+ * or in ours for nullptr. All of |record| is mapped. Returns the memory that |start| then needs,
+ * for free(); or nullptr. */
+void *open_hook_attach(struct open_record *record, const char *record_path, const char *directory,
+                       struct open_start *start);
+
+/* The helper. It takes the words behind its option, and returns only after a failure. */
+int open_hook_main(char **words);
 
 #endif

@@ -5,7 +5,6 @@
 #include "base/hints.h"
 #include "runtime/port.h"
 #include "runtime/world.h"
-#include "system/open_hook.h"
 #include "system/record_file.h"
 
 #include <stdlib.h>
@@ -19,15 +18,12 @@ struct order order = {.version = &no_version};
 
 void order_open(int tag)
 {
-    const char *path = getenv(OPEN_RECORD_VARIABLE), *preloaded = getenv("LD_PRELOAD");
+    const char *path = getenv(OPEN_RECORD_VARIABLE);
     messages.tag = tag;
     order.told = messages.told = world_calloc((size_t)world.size, sizeof(*order.told));
-    record = path ? record_file_map(path) : NULL;
-    if (!record)
-        return;
-    order.version = &record->version;
-    if (!preloaded || !strstr(preloaded, OPEN_HOOK)) /* the rank's script has dropped it */
-        record->has_gap = true;
+    record = path ? record_file_map_head(path) : NULL;
+    if (record)
+        order.version = &record->version;
 }
 
 static COLD void send_clock(struct order_lane *lane, int process)

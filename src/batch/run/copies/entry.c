@@ -254,7 +254,6 @@ static void prepare_task(struct entry *entry, char **command)
         if (word == command || is_provided(entry, *word))
             choose_file(entry, word);
     set_variables(entry);
-    site_enter(entry->value, entry->real);
     enter_folder(entry);
     enter_directory(entry);
 }
@@ -285,6 +284,7 @@ int entry_main(char **argv)
         *argv = debugger;
     else
         argv++;
+    argv = site_enter(entry.value, entry.real, argv);
     load_execute_task(argv, entry.address.names.text, entry.real);
     fprintf(stderr, "%s: cannot execute: %s%s\n", *argv, strerror(errno), spawn_exec_hint(errno));
     return EXIT_NOT_STARTED;

@@ -7,12 +7,11 @@
 
 #include "run/copies/stale_rule.h"
 #include "run/protocol/copy_records.h"
-#include "run/util/file.h"
+#include "run/watch/watch.h"
 
 /* Begins as zeros. */
 struct site {
-    struct open_record *record;
-    char path[PATH_BYTES], directory[PATH_BYTES];
+    struct watch watch;
 };
 
 /* |address| is the value of FOLDER_VARIABLE, and the tasks work in |directory|. It does nothing if
@@ -20,11 +19,11 @@ struct site {
 void site_open(struct site *site, struct site_plan plan, const char *address,
                const char *directory);
 /* Appends the bytes of a report, or nothing without a record. */
-void site_write_report(const struct site *site, struct strbuf *bytes);
+void site_write_report(struct site *site, struct strbuf *bytes);
 void site_close(struct site *site);
 
-/* For an entry: signs its task in, and sets the variables for system/open_hook.h. */
-void site_enter(const char *address, const char *directory);
+/* For an entry: signs its task in, sets its variables, and returns the command to execute. */
+char **site_enter(const char *address, const char *directory, char **command);
 
 /* Begins as zeros, which mean that there is none. */
 struct site_report {

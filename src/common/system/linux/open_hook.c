@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The outer half of system/open_hook.h: each function makes the real call, and reports its outcome.
- * The library is linked without a C library, so that it asks for no version of one. */
+/* The library's functions that take a path: each makes the real call, and reports its outcome. */
 #undef _FORTIFY_SOURCE
 #undef _FILE_OFFSET_BITS
 #undef _TIME_BITS
-#include "system/open_hook.h"
-
-#include "system/linux/open_notes.h"
+#include "system/linux/open_calls.h"
+#include "system/linux/open_library.h"
+#include "system/linux/open_tracks.h"
 
 #include <dlfcn.h>
 #include <errno.h>
@@ -14,69 +13,59 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
-#if defined(__x86_64__) && !defined(SYS_statx) /* the headers that come with glibc 2.17 */
-#define SYS_statx 332
-#endif
+enum { EXCHANGES = 2 /* RENAME_EXCHANGE */, FTW_CHANGES_DIRECTORY = 4, FTS_KEEPS_DIRECTORY = 4 };
 
-#define AS(name) __asm__(name) __attribute__((visibility("default")))
+#define HERE(path) {AT_FDCWD, path}
+#define NO_SOURCE {AT_FDCWD, nullptr}
 
-/* Declares hook_|name|, which the program calls as |name|, and begins its definition. The address
- * of the hidden function is kept in the section "nexts", where begin() finds it. */
-#define HOOK(type, name, ...)                                                                      \
-    static struct next next_##name __attribute__((used, section("nexts"))) = {#name, NULL};        \
-    type hook_##name(__VA_ARGS__) AS(#name);                                                       \
-    type hook_##name(__VA_ARGS__)
-#define NEXT(name) (__extension__(__typeof__(&hook_##name)) find_next(&next_##name))
+/* |has_failed| is a test of the |result| of |real|. The rest describes the call. */
+#define NOTED_IF(has_failed, real, ...)                                                            \
+    (__extension__({                                                                               \
+        struct view *view = library_view();                                                        \
+        struct call call = {.kind = __VA_ARGS__};                                                  \
+        notes_before(view, &call);                                                                 \
+        auto const result = (real);                                                                \
+        notes_after(view, &call, (has_failed) ? errno : 0);                                        \
+        result;                                                                                    \
+    }))
+#define NOTED(real, ...) NOTED_IF(result < 0, real, __VA_ARGS__)
 
-struct next {
-    const char *name;
-    void *function;
-};
-
-extern struct next nexts_begin[] __asm__("__start_nexts") __attribute__((visibility("hidden")));
-extern struct next nexts_end[] __asm__("__stop_nexts") __attribute__((visibility("hidden")));
-
-static bool is_python;
-
-const char *hook_sanitizer_options(void) AS("__asan_default_options");
-
-/* The constructors of other libraries may call us before begin(). */
-static void *find_next(struct next *next)
+static int flags_for(int at_flags)
 {
-    if (!next->function)
-        next->function = dlsym(RTLD_NEXT, next->name);
-    return next->function;
+    return at_flags & AT_SYMLINK_NOFOLLOW ? O_NOFOLLOW : 0;
 }
 
-/* All are looked up now, since dlsym() takes a lock and spoils dlerror(). */
-__attribute__((constructor)) static void begin(void)
-{
-    const int saved_errno = errno;
-    for (struct next *next = nexts_begin; next != nexts_end; next++)
-        find_next(next);
-    is_python = dlsym(RTLD_DEFAULT, "Py_Initialize") != NULL;
-    dlerror();
-    notes_begin();
-    errno = saved_errno;
-}
+long hook_syscall(long number, ...) AS("syscall");
 
-/* AddressSanitizer would refuse to come second. */
-const char *hook_sanitizer_options(void)
-{
-    return OPEN_HOOK_ASAN_OPTION;
-}
+/* Runtimes probe for some names, and so may call them where the C library lacks them. */
+#define NEXT_OR_SYSTEM(name, ...)                                                                  \
+    (__extension__({                                                                               \
+        static _Atomic int presence;                                                               \
+        if (!presence)                                                                             \
+            presence = library_has(#name) ? 1 : -1;                                                \
+        presence > 0 ? NEXT(name)(__VA_ARGS__) : (int)NEXT(syscall)(SYS_##name, __VA_ARGS__);      \
+    }))
 
 /* ---- opening ---- */
 
-#define RETURN_OPENED(directory, flags, call)                                                      \
-    struct opening opening = {directory, path, flags, false, false, false};                        \
-    notes_prepare_open(&opening);                                                                  \
-    const int fd = call;                                                                           \
-    notes_open(&opening, fd);                                                                      \
-    return fd
+static struct call before_open(int directory, const char *path, int flags)
+{
+    struct call call = {.kind = CALL_OPEN, {directory, path}, NO_SOURCE, flags};
+    notes_before(library_view(), &call);
+    return call;
+}
+
+static int after_open(struct call *call, int fd)
+{
+    notes_after(library_view(), call, fd < 0 ? errno : 0);
+    tracks_opened(library_own_view(), fd, call->id, call->flags);
+    return fd;
+}
+
+#define RETURN_OPENED(directory, flags, real)                                                      \
+    struct call call = before_open(directory, path, flags);                                        \
+    return after_open(&call, real)
 
 #define TAKE_MODE(mode)                                                                            \
     va_list rest;                                                                                  \
@@ -84,6 +73,60 @@ const char *hook_sanitizer_options(void)
     const bool has_mode = flags & O_CREAT || (flags & O_TMPFILE) == O_TMPFILE;                     \
     const unsigned mode = has_mode ? va_arg(rest, unsigned) : 0;                                   \
     va_end(rest)
+
+static int flags_of_stream(const char *mode)
+{
+    const size_t length = strcspn(mode, ",");
+    int flags = *mode == 'r' ? O_RDONLY : O_WRONLY;
+    if (memchr(mode, '+', length))
+        flags = O_RDWR;
+    if (*mode != 'r')
+        flags |= O_CREAT | (*mode == 'a' ? O_APPEND : O_TRUNC);
+    return *mode != 'r' && memchr(mode, 'x', length) ? flags | O_EXCL : flags;
+}
+
+static int descriptor_of(FILE *stream)
+{
+    const int saved_errno = errno, fd = stream ? fileno(stream) : -1;
+    errno = saved_errno;
+    return fd;
+}
+
+static FILE *follow_stream(FILE *stream, int flags)
+{
+    tracks_streamed(library_own_view(), descriptor_of(stream),
+                    (flags & O_ACCMODE) != O_WRONLY && !(flags & O_TRUNC),
+                    (flags & O_ACCMODE) != O_RDONLY);
+    return stream;
+}
+
+static FILE *after_stream(struct call *call, FILE *stream)
+{
+    after_open(call, descriptor_of(stream));
+    return follow_stream(stream, call->flags);
+}
+
+/* The name is known only afterwards, and was missing before. */
+static struct call note_temporary(enum call_kind kind, const char *path, int flags)
+{
+    struct view *view = library_view();
+    struct call call = {.kind = kind, HERE(path), NO_SOURCE, flags};
+    const int saved_errno = errno;
+    if (view_enter(view)) {
+        call.id = names_find(view, call.at, NAME_IS_MISSING);
+        view_leave(view);
+    }
+    errno = saved_errno;
+    return call;
+}
+
+static int after_temporary(const char *path, int fd)
+{
+    struct call call = {.kind = CALL_OPEN, HERE(path), NO_SOURCE, O_RDWR | O_CREAT | O_EXCL};
+    if (fd >= 0)
+        call = note_temporary(CALL_OPEN, path, call.flags);
+    return after_open(&call, fd);
+}
 
 /* |size| is empty or 64. The names that end in _2 are those of _FORTIFY_SOURCE. */
 #define OPEN_HOOKS(size)                                                                           \
@@ -111,249 +154,376 @@ const char *hook_sanitizer_options(void)
     }                                                                                              \
     HOOK(FILE *, fopen##size, const char *path, const char *mode)                                  \
     {                                                                                              \
-        const struct opening opening = prepare_stream(path, mode);                                 \
-        return note_stream(&opening, NEXT(fopen##size)(path, mode));                               \
+        struct call call = before_open(AT_FDCWD, path, flags_of_stream(mode));                     \
+        return after_stream(&call, NEXT(fopen##size)(path, mode));                                 \
     }                                                                                              \
     HOOK(FILE *, freopen##size, const char *path, const char *mode, FILE *stream)                  \
     {                                                                                              \
-        const struct opening opening = prepare_stream(path, mode);                                 \
-        return note_stream(&opening, NEXT(freopen##size)(path, mode, stream));                     \
+        struct call call = before_open(AT_FDCWD, path, flags_of_stream(mode));                     \
+        stream = NEXT(freopen##size)(path, mode, stream);                                          \
+        return path ? after_stream(&call, stream) : stream;                                        \
+    }                                                                                              \
+    HOOK(int, mkstemp##size, char *path)                                                           \
+    {                                                                                              \
+        return after_temporary(path, NEXT(mkstemp##size)(path));                                   \
+    }                                                                                              \
+    HOOK(int, mkostemp##size, char *path, int flags)                                               \
+    {                                                                                              \
+        return after_temporary(path, NEXT(mkostemp##size)(path, flags));                           \
+    }                                                                                              \
+    HOOK(int, mkstemps##size, char *path, int ending)                                              \
+    {                                                                                              \
+        return after_temporary(path, NEXT(mkstemps##size)(path, ending));                          \
+    }                                                                                              \
+    HOOK(int, mkostemps##size, char *path, int ending, int flags)                                  \
+    {                                                                                              \
+        return after_temporary(path, NEXT(mkostemps##size)(path, ending, flags));                  \
     }
-
-static struct opening prepare_stream(const char *path, const char *mode)
-{
-    struct opening opening = {.directory = AT_FDCWD, .path = path, .is_stream = true};
-    opening.flags = *mode == 'r' ? O_RDONLY : O_WRONLY;
-    if (strchr(mode, '+'))
-        opening.flags = O_RDWR;
-    if (path && *mode != 'r')
-        opening.flags |= O_CREAT | (*mode == 'a' ? O_APPEND : O_TRUNC);
-    notes_prepare_open(&opening);
-    return opening;
-}
-
-static int descriptor_of(FILE *stream)
-{
-    const int saved_errno = errno, fd = stream ? fileno(stream) : -1;
-    errno = saved_errno;
-    return fd;
-}
-
-static FILE *note_stream(const struct opening *opening, FILE *stream)
-{
-    notes_open(opening, descriptor_of(stream));
-    return stream;
-}
 
 OPEN_HOOKS()
 OPEN_HOOKS(64)
 
-/* ---- descriptors ---- */
-
-#define TRANSFER_HOOK(name, event, arguments, ...)                                                 \
-    HOOK(ssize_t, name, int fd, __VA_ARGS__)                                                       \
-    {                                                                                              \
-        const ssize_t moved = NEXT(name) arguments;                                                \
-        if (moved > 0 || (moved == 0 && (event) == OPEN_READS))                                    \
-            notes_descriptor(fd, event, (size_t)moved);                                            \
-        return moved;                                                                              \
-    }
-
-TRANSFER_HOOK(read, OPEN_READS, (fd, to, size), void *to, size_t size)
-TRANSFER_HOOK(__read_chk, OPEN_READS, (fd, to, size, room), void *to, size_t size, size_t room)
-TRANSFER_HOOK(readv, OPEN_READS, (fd, parts, count), const void *parts, int count)
-TRANSFER_HOOK(pread, OPEN_READS, (fd, to, size, at), void *to, size_t size, off_t at)
-TRANSFER_HOOK(pread64, OPEN_READS, (fd, to, size, at), void *to, size_t size, off_t at)
-TRANSFER_HOOK(write, OPEN_WRITES, (fd, from, size), const void *from, size_t size)
-TRANSFER_HOOK(writev, OPEN_WRITES, (fd, parts, count), const void *parts, int count)
-TRANSFER_HOOK(pwrite, OPEN_WRITES, (fd, from, size, at), const void *from, size_t size, off_t at)
-TRANSFER_HOOK(pwrite64, OPEN_WRITES, (fd, from, size, at), const void *from, size_t size, off_t at)
-
-HOOK(int, close, int fd)
+HOOK(char *, mkdtemp, char *path)
 {
-    notes_close(notes_prepare_close(fd));
-    return NEXT(close)(fd);
+    if (!NEXT(mkdtemp)(path))
+        return nullptr;
+    struct call call = note_temporary(CALL_MAKE_DIRECTORY, path, 0);
+    notes_after(library_view(), &call, 0);
+    return path;
 }
 
-HOOK(int, fclose, FILE *stream)
+HOOK(FILE *, fdopen, int fd, const char *mode)
 {
-    const uint32_t watch = notes_prepare_close(descriptor_of(stream));
-    const int status = NEXT(fclose)(stream);
-    notes_close(watch);
-    return status;
-}
-
-HOOK(int, fflush, FILE *stream)
-{
-    const int status = NEXT(fflush)(stream);
-    notes_descriptor(descriptor_of(stream), OPEN_LOOKS, 0);
-    return status;
+    return follow_stream(NEXT(fdopen)(fd, mode), flags_of_stream(mode));
 }
 
 /* ---- looking for a file ---- */
 
-static int note_lookup(int directory, const char *path, int status)
-{
-    if (status < 0 && errno == ENOENT)
-        notes_path(directory, path, OPEN_MISSES);
-    return status;
-}
-
-#define LOOKUP_HOOK(name, directory, arguments, ...)                                               \
-    HOOK(int, name, __VA_ARGS__)                                                                   \
+#define LOOK_HOOK(type, name, directory, open_flags, arguments, ...)                               \
+    HOOK(type, name, __VA_ARGS__)                                                                  \
     {                                                                                              \
-        return note_lookup(directory, path, NEXT(name) arguments);                                 \
+        return NOTED(NEXT(name) arguments, CALL_LOOK, {directory, path}, NO_SOURCE, open_flags);   \
     }
 
-/* Programs that were built before glibc 2.33 call these names, which dlsym() no longer finds. */
-#define OLD_STAT_HOOK(name, directory, flags, ...)                                                 \
-    int hook_##name(int version, __VA_ARGS__) AS(#name);                                           \
-    int hook_##name(int version, __VA_ARGS__)                                                      \
-    {                                                                                              \
-        return note_lookup(directory, path,                                                        \
-                           (int)syscall(SYS_newfstatat, directory, path, to, flags));              \
-    }
-
+/* Programs that were built before glibc 2.33 call the names with an x. */
 #define STAT_HOOKS(size)                                                                           \
-    LOOKUP_HOOK(stat##size, AT_FDCWD, (path, to), const char *path, void *to)                      \
-    LOOKUP_HOOK(lstat##size, AT_FDCWD, (path, to), const char *path, void *to)                     \
-    LOOKUP_HOOK(fstatat##size, at, (at, path, to, flags), int at, const char *path, void *to,      \
-                int flags)                                                                         \
-    OLD_STAT_HOOK(__xstat##size, AT_FDCWD, 0, const char *path, void *to)                          \
-    OLD_STAT_HOOK(__lxstat##size, AT_FDCWD, AT_SYMLINK_NOFOLLOW, const char *path, void *to)       \
-    OLD_STAT_HOOK(__fxstatat##size, at, flags, int at, const char *path, void *to, int flags)
+    LOOK_HOOK(int, stat##size, AT_FDCWD, 0, (path, to), const char *path, void *to)                \
+    LOOK_HOOK(int, lstat##size, AT_FDCWD, O_NOFOLLOW, (path, to), const char *path, void *to)      \
+    LOOK_HOOK(int, fstatat##size, at, flags_for(flags), (at, path, to, flags), int at,             \
+              const char *path, void *to, int flags)                                               \
+    LOOK_HOOK(int, __xstat##size, AT_FDCWD, 0, (version, path, to), int version, const char *path, \
+              void *to)                                                                            \
+    LOOK_HOOK(int, __lxstat##size, AT_FDCWD, O_NOFOLLOW, (version, path, to), int version,         \
+              const char *path, void *to)                                                          \
+    LOOK_HOOK(int, __fxstatat##size, at, flags_for(flags), (version, at, path, to, flags),         \
+              int version, int at, const char *path, void *to, int flags)
 
 STAT_HOOKS()
 STAT_HOOKS(64)
-LOOKUP_HOOK(access, AT_FDCWD, (path, mode), const char *path, int mode)
-LOOKUP_HOOK(euidaccess, AT_FDCWD, (path, mode), const char *path, int mode)
-LOOKUP_HOOK(eaccess, AT_FDCWD, (path, mode), const char *path, int mode)
-LOOKUP_HOOK(faccessat, at, (at, path, mode, flags), int at, const char *path, int mode, int flags)
-LOOKUP_HOOK(chdir, AT_FDCWD, (path), const char *path)
+LOOK_HOOK(int, access, AT_FDCWD, 0, (path, mode), const char *path, int mode)
+LOOK_HOOK(int, euidaccess, AT_FDCWD, 0, (path, mode), const char *path, int mode)
+LOOK_HOOK(int, eaccess, AT_FDCWD, 0, (path, mode), const char *path, int mode)
+LOOK_HOOK(int, faccessat, at, flags_for(flags), (at, path, mode, flags), int at, const char *path,
+          int mode, int flags)
+LOOK_HOOK(ssize_t, readlink, AT_FDCWD, O_NOFOLLOW, (path, to, size), const char *path, char *to,
+          size_t size)
+LOOK_HOOK(ssize_t, readlinkat, at, O_NOFOLLOW, (at, path, to, size), int at, const char *path,
+          char *to, size_t size)
+LOOK_HOOK(ssize_t, __readlink_chk, AT_FDCWD, O_NOFOLLOW, (path, to, size, room), const char *path,
+          char *to, size_t size, size_t room)
 
-/* Runtimes probe for this name, so it may be called where the C library lacks it. */
 HOOK(int, statx, int at, const char *path, int flags, unsigned mask, void *to)
 {
-    return note_lookup(at, path,
-                       NEXT(statx) ? NEXT(statx)(at, path, flags, mask, to)
-                                   : (int)syscall(SYS_statx, at, path, flags, mask, to));
+    return NOTED(NEXT_OR_SYSTEM(statx, at, path, flags, mask, to), CALL_LOOK, {at, path}, NO_SOURCE,
+                 flags_for(flags));
+}
+
+EARLY_VERSIONED_HOOK(char *, realpath, "GLIBC_2.3",
+                     NOTED_IF(!result, NEXT_VERSION(realpath, is_old)(path, to), CALL_LOOK,
+                              HERE(path)),
+                     const char *path, char *to)
+
+HOOK(char *, __realpath_chk, const char *path, char *to, size_t room)
+{
+    return NOTED_IF(!result, NEXT(__realpath_chk)(path, to, room), CALL_LOOK, HERE(path));
+}
+
+HOOK(char *, canonicalize_file_name, const char *path)
+{
+    return NOTED_IF(!result, NEXT(canonicalize_file_name)(path), CALL_LOOK, HERE(path));
+}
+
+static int after_move(int status)
+{
+    names_forget_directory(library_own_view());
+    return status;
+}
+
+HOOK(int, chdir, const char *path)
+{
+    notes_foresee(library_view(), &(struct call){.kind = CALL_LOOK, HERE(path)});
+    return after_move(NEXT(chdir)(path));
+}
+
+HOOK(int, fchdir, int fd)
+{
+    return after_move(NEXT(fchdir)(fd));
 }
 
 /* ---- listing a directory ---- */
 
-/* Python's imports list the directories of its module path, always by their absolute names. */
+/* Python's stable interface, if this is Python. */
+#define WEAK __attribute__((weak, visibility("default")))
+WEAK int Py_IsInitialized(void);
+WEAK int PyGILState_Ensure(void);
+WEAK void PyGILState_Release(int state);
+WEAK void *PyEval_GetGlobals(void);
+WEAK void *PyDict_GetItemString(void *dictionary, const char *key);
+WEAK int PyUnicode_CompareWithASCIIString(void *text, const char *other);
+#pragma weak dladdr
+
+static bool is_called_by_python(const void *caller)
+{
+    Dl_info of_caller, of_python;
+    return Py_IsInitialized && PyUnicode_CompareWithASCIIString && dladdr &&
+           dladdr(caller, &of_caller) &&
+           dladdr(__extension__(const void *) Py_IsInitialized, &of_python) &&
+           of_caller.dli_fbase == of_python.dli_fbase;
+}
+
+/* Asks Python which module is listing. It has released its lock just for this call, so it is safe
+ * to take that. */
+static bool is_import(void)
+{
+    static const char importers[][32] = {"importlib._bootstrap_external",
+                                         "_frozen_importlib_external",
+                                         "importlib.metadata",
+                                         "importlib_metadata",
+                                         "pkg_resources",
+                                         "pkgutil",
+                                         "site"};
+    bool is_found = false;
+    if (!Py_IsInitialized())
+        return true;
+    const int state = PyGILState_Ensure();
+    void *globals = PyEval_GetGlobals();
+    void *name = globals ? PyDict_GetItemString(globals, "__name__") : nullptr;
+    for (size_t i = 0; name && !is_found && i < sizeof(importers) / sizeof(*importers); i++)
+        is_found = PyUnicode_CompareWithASCIIString(name, importers[i]) == 0;
+    PyGILState_Release(state);
+    return is_found;
+}
+
 HOOK(void *, opendir, const char *path)
 {
+    struct view *view = library_view();
+    struct call call = {.kind = CALL_LIST, HERE(path)};
+    const int saved_errno = errno;
+    if (!names_is_left_out(view, path, 0) && is_called_by_python(__builtin_return_address(0)) &&
+        is_import())
+        call.kind = CALL_SEARCH;
+    errno = saved_errno;
     void *listing = NEXT(opendir)(path);
-    if (listing)
-        notes_listing(AT_FDCWD, path, is_python && *path == '/' ? OPEN_SEARCHES : OPEN_LISTS);
-    note_lookup(AT_FDCWD, path, listing ? 0 : -1);
+    notes_after(view, &call, listing ? 0 : errno);
     return listing;
 }
 
 HOOK(void *, fdopendir, int fd)
 {
-    notes_listing(fd, "", OPEN_LISTS);
+    notes_after(library_view(), &(struct call){.kind = CALL_LIST, {fd, "."}}, 0);
     return NEXT(fdopendir)(fd);
 }
 
-#define LISTING_HOOK(name, event, directory, arguments, ...)                                       \
-    HOOK(int, name, __VA_ARGS__)                                                                   \
-    {                                                                                              \
-        notes_listing(directory, path, event);                                                     \
-        return NEXT(name) arguments;                                                               \
+static void note_listing(enum call_kind kind, int directory, const char *path)
+{
+    notes_foresee(library_view(), &(struct call){.kind = kind, {directory, path}});
+}
+
+static void note_walk(const char *path, bool changes_directory)
+{
+    note_listing(CALL_WALK, AT_FDCWD, path);
+    if (changes_directory)
+        library_distrust_directory();
+}
+
+static void note_pattern(const char *pattern)
+{
+    char directory[PATH_MAX] = ".";
+    const char *wildcard = pattern ? strpbrk(pattern, "*?[{") : nullptr;
+    if (!wildcard || wildcard - pattern >= PATH_MAX) {
+        note_listing(CALL_LOOK, AT_FDCWD, pattern);
+        return;
     }
+    size_t length = (size_t)(wildcard - pattern);
+    while (length > 0 && pattern[length - 1] != '/')
+        length--;
+    memcpy(directory, pattern, length);
+    note_listing(strchr(wildcard, '/') ? CALL_WALK : CALL_LIST, AT_FDCWD, directory);
+}
 
 /* The C library's own calls of opendir() bypass the hook. */
 #define LISTING_HOOKS(size)                                                                        \
-    LISTING_HOOK(scandir##size, OPEN_LISTS, AT_FDCWD, (path, to, filter, order), const char *path, \
-                 void *to, void *filter, void *order)                                              \
-    LISTING_HOOK(scandirat##size, OPEN_LISTS, at, (at, path, to, filter, order), int at,           \
-                 const char *path, void *to, void *filter, void *order)                            \
-    LISTING_HOOK(ftw##size, OPEN_WALKS, AT_FDCWD, (path, visit, fd_max), const char *path,         \
-                 void *visit, int fd_max)                                                          \
-    LISTING_HOOK(nftw##size, OPEN_WALKS, AT_FDCWD, (path, visit, fd_max, flags), const char *path, \
-                 void *visit, int fd_max, int flags)                                               \
-    HOOK(int, glob##size, const char *pattern, int flags, void *on_error, void *to)                \
+    HOOK(int, scandir##size, const char *path, void *to, void *filter, void *order)                \
     {                                                                                              \
-        notes_pattern(pattern);                                                                    \
-        return NEXT(glob##size)(pattern, flags, on_error, to);                                     \
+        return NOTED(NEXT(scandir##size)(path, to, filter, order), CALL_LIST, HERE(path));         \
     }                                                                                              \
+    HOOK(int, scandirat##size, int at, const char *path, void *to, void *filter, void *order)      \
+    {                                                                                              \
+        return NOTED(NEXT(scandirat##size)(at, path, to, filter, order), CALL_LIST, {at, path});   \
+    }                                                                                              \
+    HOOK(int, ftw##size, const char *path, void *visit, int fd_max)                                \
+    {                                                                                              \
+        note_walk(path, false);                                                                    \
+        return NEXT(ftw##size)(path, visit, fd_max);                                               \
+    }                                                                                              \
+    EARLY_VERSIONED_HOOK(int, nftw##size, "GLIBC_2.3.3",                                           \
+                         (note_walk(path, (flags & FTW_CHANGES_DIRECTORY) != 0),                   \
+                          NEXT_VERSION(nftw##size, is_old)(path, visit, fd_max, flags)),           \
+                         const char *path, void *visit, int fd_max, int flags)                     \
+    VERSIONED_HOOK(                                                                                \
+        int, glob##size, "GLIBC_2.27",                                                             \
+        (note_pattern(pattern), NEXT_VERSION(glob##size, is_old)(pattern, flags, on_error, to)),   \
+        const char *pattern, int flags, void *on_error, void *to)                                  \
     HOOK(void *, fts##size##_open, char *const *paths, int flags, void *order)                     \
     {                                                                                              \
         for (char *const *path = paths; *path; path++)                                             \
-            notes_listing(AT_FDCWD, *path, OPEN_WALKS);                                            \
+            note_walk(*path, !(flags & FTS_KEEPS_DIRECTORY));                                      \
         return NEXT(fts##size##_open)(paths, flags, order);                                        \
     }
 
 LISTING_HOOKS()
 LISTING_HOOKS(64)
 
-/* ---- starting programs ---- */
+/* ---- changing ---- */
 
-#define START_HOOK(name, arguments, ...)                                                           \
+#define CHANGE_HOOK(name, kind, directory, open_flags, arguments, ...)                             \
     HOOK(int, name, __VA_ARGS__)                                                                   \
     {                                                                                              \
-        notes_program(path);                                                                       \
-        return NEXT(name) arguments;                                                               \
+        return NOTED(NEXT(name) arguments, kind, {directory, path}, NO_SOURCE, open_flags);        \
     }
+#define PATH_HOOK(name, kind, arguments, ...)                                                      \
+    CHANGE_HOOK(name, kind, AT_FDCWD, 0, arguments, __VA_ARGS__)
 
-START_HOOK(execve, (path, words, variables), const char *path, void *words, void *variables)
-START_HOOK(execv, (path, words), const char *path, void *words)
-START_HOOK(execvp, (path, words), const char *path, void *words)
-START_HOOK(posix_spawn, (pid, path, actions, attributes, words, variables), void *pid,
-           const char *path, void *actions, void *attributes, void *words, void *variables)
-START_HOOK(posix_spawnp, (pid, path, actions, attributes, words, variables), void *pid,
-           const char *path, void *actions, void *attributes, void *words, void *variables)
+PATH_HOOK(mkdir, CALL_MAKE_DIRECTORY, (path, mode), const char *path, unsigned mode)
+PATH_HOOK(mkfifo, CALL_MAKE_NODE, (path, mode), const char *path, unsigned mode)
+PATH_HOOK(symlink, CALL_SYMLINK, (target, path), const char *target, const char *path)
+PATH_HOOK(remove, CALL_REMOVE, (path), const char *path)
+PATH_HOOK(rmdir, CALL_REMOVE, (path), const char *path)
+PATH_HOOK(unlink, CALL_REMOVE, (path), const char *path)
+PATH_HOOK(truncate, size > 0 ? CALL_RESIZE : CALL_EMPTY, (path, size), const char *path, off_t size)
+PATH_HOOK(truncate64, size > 0 ? CALL_RESIZE : CALL_EMPTY, (path, size), const char *path,
+          off_t size)
+PATH_HOOK(chmod, CALL_CHANGE_MODE, (path, mode), const char *path, unsigned mode)
+PATH_HOOK(chown, CALL_CHANGE_MODE, (path, user, group), const char *path, uid_t user, gid_t group)
+PATH_HOOK(utime, CALL_CHANGE_MODE, (path, times), const char *path, const void *times)
+PATH_HOOK(utimes, CALL_CHANGE_MODE, (path, times), const char *path, const void *times)
+CHANGE_HOOK(lchown, CALL_CHANGE_MODE, AT_FDCWD, O_NOFOLLOW, (path, user, group), const char *path,
+            uid_t user, gid_t group)
+CHANGE_HOOK(mkdirat, CALL_MAKE_DIRECTORY, at, 0, (at, path, mode), int at, const char *path,
+            unsigned mode)
+CHANGE_HOOK(mkfifoat, CALL_MAKE_NODE, at, 0, (at, path, mode), int at, const char *path,
+            unsigned mode)
+CHANGE_HOOK(symlinkat, CALL_SYMLINK, at, 0, (target, at, path), const char *target, int at,
+            const char *path)
+CHANGE_HOOK(unlinkat, CALL_REMOVE, at, 0, (at, path, flags), int at, const char *path, int flags)
+CHANGE_HOOK(fchmodat, CALL_CHANGE_MODE, at, flags_for(flags), (at, path, mode, flags), int at,
+            const char *path, unsigned mode, int flags)
+CHANGE_HOOK(fchownat, CALL_CHANGE_MODE, at, flags_for(flags), (at, path, user, group, flags),
+            int at, const char *path, uid_t user, gid_t group, int flags)
+CHANGE_HOOK(utimensat, CALL_CHANGE_MODE, at, flags_for(flags), (at, path, times, flags), int at,
+            const char *path, const void *times, int flags)
 
-/* ---- changing names ---- */
-
-static int note_change(int directory, const char *path, bool was_missing, enum open_event event,
-                       int status)
+HOOK(int, link, const char *old, const char *path)
 {
-    if (status == 0 && was_missing)
-        notes_path(directory, path, OPEN_ADDS);
-    if (status == 0)
-        notes_path(directory, path, event);
+    return NOTED(NEXT(link)(old, path), CALL_LINK, HERE(path), HERE(old));
+}
+
+HOOK(int, linkat, int old_at, const char *old, int at, const char *path, int flags)
+{
+    return NOTED(NEXT(linkat)(old_at, old, at, path, flags), CALL_LINK, {at, path}, {old_at, old});
+}
+
+HOOK(int, rename, const char *old, const char *path)
+{
+    return NOTED(NEXT(rename)(old, path), CALL_RENAME, HERE(path), HERE(old));
+}
+
+HOOK(int, renameat, int old_at, const char *old, int at, const char *path)
+{
+    return NOTED(NEXT(renameat)(old_at, old, at, path), CALL_RENAME, {at, path}, {old_at, old});
+}
+
+HOOK(int, renameat2, int old_at, const char *old, int at, const char *path, unsigned flags)
+{
+    return NOTED(NEXT_OR_SYSTEM(renameat2, old_at, old, at, path, flags),
+                 flags & EXCHANGES ? CALL_EXCHANGE : CALL_RENAME, {at, path}, {old_at, old});
+}
+
+/* ---- syscall(), by which Node.js and Rust reach the newer calls ---- */
+
+static long make_call(long number, const unsigned long arguments[CALL_ARGUMENTS])
+{
+    return NEXT(syscall)(number, arguments[0], arguments[1], arguments[2], arguments[3],
+                         arguments[4], arguments[5]);
+}
+
+static long make_noted_call(long number, const unsigned long arguments[CALL_ARGUMENTS],
+                            struct call *call)
+{
+    struct view *view = library_view();
+    if (!call->at.path) {
+        const long result = make_call(number, arguments);
+        if (result >= 0)
+            notes_by_descriptor(view, *call);
+        return result;
+    }
+    if (number == SYS_chdir) {
+        notes_foresee(view, call);
+        return after_move((int)make_call(number, arguments));
+    }
+    notes_before(view, call);
+    const long result = make_call(number, arguments);
+    if (call->kind == CALL_OPEN)
+        return after_open(call, (int)result);
+    notes_after(view, call, result < 0 ? errno : 0);
+    return result;
+}
+
+long hook_syscall(long number, ...)
+{
+    const struct system_call *known = number == SYS_futex ? nullptr : calls_find(number, false);
+    unsigned long arguments[CALL_ARGUMENTS];
+    const uint64_t *how;
+    struct call call;
+    va_list rest;
+    va_start(rest, number);
+    for (size_t i = 0; i < CALL_ARGUMENTS; i++)
+        arguments[i] = va_arg(rest, unsigned long);
+    va_end(rest);
+    if (number == SYS_close)
+        tracks_closing(library_own_view(), (int)arguments[0]);
+    if (number == SYS_fchdir)
+        return after_move((int)make_call(number, arguments));
+    if (!known || known->kind == CALL_EXECUTE || !calls_decode(known, arguments, &call, &how))
+        return make_call(number, arguments);
+    if (how)
+        call.flags = (int)*how;
+    return make_noted_call(number, arguments, &call);
+}
+
+/* ---- streams ---- */
+
+HOOK(int, fclose, FILE *stream)
+{
+    const uint32_t track = tracks_take(descriptor_of(stream));
+    const int status = NEXT(fclose)(stream);
+    tracks_end_stream(library_own_view(), track);
     return status;
 }
 
-#define CHANGE_HOOK(name, event, directory, arguments, ...)                                        \
-    HOOK(int, name, __VA_ARGS__)                                                                   \
-    {                                                                                              \
-        const bool was_missing = (event) != OPEN_REMOVES && notes_is_missing(directory, path);     \
-        return note_change(directory, path, was_missing, event, NEXT(name) arguments);             \
-    }
-
-CHANGE_HOOK(mkdir, OPEN_CREATES, AT_FDCWD, (path, mode), const char *path, unsigned mode)
-CHANGE_HOOK(mkdirat, OPEN_CREATES, at, (at, path, mode), int at, const char *path, unsigned mode)
-CHANGE_HOOK(link, OPEN_WRITES, AT_FDCWD, (old, path), const char *old, const char *path)
-CHANGE_HOOK(linkat, OPEN_WRITES, at, (old_at, old, at, path, flags), int old_at, const char *old,
-            int at, const char *path, int flags)
-CHANGE_HOOK(symlink, OPEN_WRITES, AT_FDCWD, (old, path), const char *old, const char *path)
-CHANGE_HOOK(symlinkat, OPEN_WRITES, at, (old, at, path), const char *old, int at, const char *path)
-CHANGE_HOOK(truncate, size > 0 ? OPEN_WRITES : OPEN_CREATES, AT_FDCWD, (path, size),
-            const char *path, off_t size)
-CHANGE_HOOK(truncate64, size > 0 ? OPEN_WRITES : OPEN_CREATES, AT_FDCWD, (path, size),
-            const char *path, off_t size)
-CHANGE_HOOK(remove, OPEN_REMOVES, AT_FDCWD, (path), const char *path)
-CHANGE_HOOK(rmdir, OPEN_REMOVES, AT_FDCWD, (path), const char *path)
-CHANGE_HOOK(unlink, OPEN_REMOVES, AT_FDCWD, (path), const char *path)
-CHANGE_HOOK(unlinkat, OPEN_REMOVES, at, (at, path, flags), int at, const char *path, int flags)
-
-#define RENAME_HOOK(name, old_directory, directory, call, ...)                                     \
-    HOOK(int, name, __VA_ARGS__)                                                                   \
-    {                                                                                              \
-        const bool was_missing = notes_is_missing(directory, path);                                \
-        const int status = note_change(old_directory, old, false, OPEN_REMOVES, call);             \
-        note_change(directory, path, was_missing, OPEN_WRITES, status);                            \
-        return note_lookup(old_directory, old, status);                                            \
-    }
-
-RENAME_HOOK(rename, AT_FDCWD, AT_FDCWD, NEXT(rename)(old, path), const char *old, const char *path)
-RENAME_HOOK(renameat, old_at, at, NEXT(renameat)(old_at, old, at, path), int old_at,
-            const char *old, int at, const char *path)
-RENAME_HOOK(renameat2, old_at, at,
-            NEXT(renameat2) ? NEXT(renameat2)(old_at, old, at, path, flags)
-                            : (int)syscall(SYS_renameat2, old_at, old, at, path, flags),
-            int old_at, const char *old, int at, const char *path, unsigned flags)
+HOOK(int, fflush, FILE *stream)
+{
+    const int status = NEXT(fflush)(stream);
+    tracks_compare(library_own_view(), descriptor_of(stream));
+    return status;
+}

@@ -1,454 +1,318 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* It avoids the heap and stdio, since it runs in signal handlers, after vfork() and inside
- * allocators. It makes its own system calls, which other hooks then do not see. */
+/* A call that changes a file finds its entry beforehand, which so gets the file's first state. The
+ * others wait for the result, since a miss needs no system call. */
 #undef _FORTIFY_SOURCE
 #include "system/linux/open_notes.h"
 
-#include "base/folder_service.h"
-#include "system/open_hook.h"
-#include "system/record_file.h"
-
-#include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <sched.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
 
-enum {
-    WATCHED_MAX = 16384,
-    LOCK_WAIT_US = 10 * 1000 * 1000, /* after that, its holder was killed */
-    /* A watch is the offset of an entry, with these bits. */
-    AWAITS_READ = 1,
-    AWAITS_WRITE = 2,
-    AWAITS_CLOSE = 4,
-    AWAITS_ANY = 7
-};
-
-static struct open_record *record;
-static char record_path[PATH_MAX], top[PATH_MAX]; /* |top| ends with a slash */
-static size_t top_length;
-static _Atomic uint32_t watches[WATCHED_MAX]; /* by descriptor */
-static _Thread_local bool is_noting __attribute__((tls_model("initial-exec")));
-
-static uint64_t now_us(void)
+static bool is_creating(const struct call *call)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return call->kind == CALL_OPEN ? (call->flags & (O_CREAT | O_PATH)) == O_CREAT
+                                   : call->kind >= CALL_MAKE_DIRECTORY && call->kind <= CALL_RENAME;
 }
 
-/* ---- names ---- */
+/* With O_TMPFILE the path is that of a directory. */
+static bool may_change(const struct call *call)
+{
+    if (call->kind != CALL_OPEN)
+        return call->kind >= CALL_MAKE_DIRECTORY;
+    return call->flags & (O_ACCMODE | O_CREAT | O_TRUNC) && !(call->flags & (O_PATH | O_DIRECTORY));
+}
 
-/* Returns NULL unless it is a regular file. An empty |path| means |directory| itself. */
-static const struct open_file_state *find_state(int directory, const char *path,
-                                                struct open_file_state *state)
+static bool is_exclusive(const struct call *call)
+{
+    return call->kind == CALL_LINK || (call->flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);
+}
+
+static bool follows(const struct call *call)
+{
+    return !(call->flags & O_NOFOLLOW) && !is_exclusive(call) &&
+           (call->kind < CALL_MAKE_DIRECTORY || call->kind > CALL_REMOVE);
+}
+
+static unsigned wishes_of(const struct call *call)
+{
+    unsigned wishes = follows(call) ? NAME_FOLLOWS : 0;
+    if (call->kind >= CALL_LIST && call->kind <= CALL_SEARCH)
+        wishes |= NAME_OF_LISTING;
+    if (may_change(call) || call->kind == CALL_EXECUTE)
+        wishes |= NAME_EVEN_OF_SYSTEM;
+    return wishes;
+}
+
+/* Returns the file's mode, or 0 if it is missing. It also notes writes that nobody has seen. */
+static mode_t probe(struct view *view, uint32_t id, struct path_at at, bool is_followed)
 {
     struct stat status;
-    if (syscall(SYS_newfstatat, directory, path, &status, AT_EMPTY_PATH) < 0 ||
-        !S_ISREG(status.st_mode))
-        return NULL;
-    *state = (struct open_file_state){status.st_ino, (uint64_t)status.st_size,
-                                      (uint64_t)status.st_mtim.tv_sec * 1000000000 +
-                                          (uint64_t)status.st_mtim.tv_nsec};
-    return state;
-}
-
-/* Returns the length of the real path, or 0. */
-static size_t path_of_descriptor(int fd, char real[PATH_MAX])
-{
-    char link[32] = "/proc/self/fd/";
-    size_t end = strlen(link) + 1;
-    for (int rest = fd; rest >= 10; rest /= 10)
-        end++;
-    for (int rest = fd; !link[--end]; rest /= 10)
-        link[end] = (char)('0' + rest % 10);
-    const long length = syscall(SYS_readlinkat, AT_FDCWD, link, real, PATH_MAX - 2);
-    real[length > 0 ? length : 0] = '\0';
-    return strlen(real);
-}
-
-/* The same for a directory, with a final slash. */
-static size_t path_of_directory(int directory, const char *path, char real[PATH_MAX])
-{
-    const int fd = (int)syscall(SYS_openat, directory, *path ? path : ".",
-                                O_PATH | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0)
+    if (!view_stat(view, at.directory, at.path, is_followed ? 0 : AT_SYMLINK_NOFOLLOW, &status))
         return 0;
-    size_t length = path_of_descriptor(fd, real);
-    syscall(SYS_close, fd);
-    if (length > 1)
-        real[length++] = '/';
-    real[length] = '\0';
-    return length;
+    if (id)
+        view_compare(view, id, &status);
+    if (id && !open_entry_awaits_write(view_entry(view, id)))
+        view_entry(view, id)->state = view_state_of(&status);
+    return status.st_mode;
 }
 
-/* Returns the length of |path| without its last name. */
-static size_t parent_length(const char *path, size_t length)
+/* A log that is opened again for each line is not examined each time. */
+static bool is_known_output(const struct view *view, const struct call *call)
 {
-    while (length > 0 && path[length - 1] == '/')
-        length--;
-    while (length > 0 && path[length - 1] != '/')
-        length--;
-    return length;
+    const struct open_entry *entry = view_entry(view, call->id);
+    return call->kind == CALL_OPEN && entry->flags & OPEN_HAS_WRITTEN &&
+           !entry->moments[OPEN_REMOVED].tick && view->record->site_count == 0;
 }
 
-/* Resolves the directories that exist among the first |length| bytes of |path|, and appends the
- * other names as they are. */
-static bool resolve_path(int directory, const char *path, size_t length, char real[PATH_MAX])
+static void prepare_change(struct view *view, struct call *call)
 {
-    size_t known = length, end = 0;
-    while (end == 0 && known > 0 && length < PATH_MAX) {
-        known = parent_length(path, known);
-        memcpy(real, path, known);
-        real[known] = '\0';
-        end = path_of_directory(directory, real, real);
+    call->id = names_find(view, call->at, wishes_of(call));
+    if (call->id && is_known_output(view, call)) {
+        call->existed = true;
+        return;
     }
-    if (end == 0 || end + length - known >= PATH_MAX)
-        return false;
-    for (const char *at = path + known; at < path + length; at++) {
-        if (*at != '/' || real[end - 1] != '/')
-            real[end++] = *at;
-    }
-    real[real[end - 1] == '/' ? end - 1 : end] = '\0';
-    return true;
+    const mode_t mode = probe(view, call->id, call->at, follows(call));
+    call->existed = mode != 0;
+    call->moves_links = S_ISLNK(mode) || call->kind == CALL_SYMLINK || call->kind == CALL_EXCHANGE;
+    if (!call->source.path)
+        return;
+    call->source_id = names_find(view, call->source, NAME_EVEN_OF_SYSTEM);
+    const mode_t source_mode = probe(view, call->source_id, call->source, false);
+    call->moves_links = call->moves_links || S_ISLNK(source_mode) || S_ISDIR(source_mode);
 }
 
-/* Each host compiles Python's modules for itself. */
-static bool is_recorded(const char *real)
+static bool is_left_out(const struct view *view, const struct call *call, unsigned wishes)
 {
-    return strncmp(real, top, top_length) == 0 && real[top_length] &&
-           !strstr(real + top_length - 1, "/__pycache__");
+    return names_is_left_out(view, call->at.path, wishes) &&
+           names_is_left_out(view, call->source.path, wishes);
 }
 
-/* ---- the record ---- */
-
-/* Returns false if there is nothing to do, as in a signal handler that has interrupted a note. */
-static bool begin_note(int *saved_errno)
+void notes_before(struct view *view, struct call *call)
 {
-    if (!record || is_noting || record->has_gap)
-        return false;
-    is_noting = true;
-    *saved_errno = errno;
-    return true;
-}
-
-static void end_note(int saved_errno)
-{
-    is_noting = false;
+    if (!may_change(call) || is_left_out(view, call, NAME_EVEN_OF_SYSTEM) || !view_enter(view))
+        return;
+    const int saved_errno = errno;
+    prepare_change(view, call);
+    view_leave(view);
     errno = saved_errno;
 }
 
-static bool lock_record(void)
+/* ---- after a success ---- */
+
+static void note_opened_to_change(struct view *view, const struct call *call)
 {
-    for (uint64_t since_us = 0; atomic_flag_test_and_set(&record->lock); sched_yield()) {
-        since_us = since_us ? since_us : now_us();
-        if (record->has_gap || now_us() > since_us + LOCK_WAIT_US) {
-            record->has_gap = true;
-            return false;
-        }
+    const int flags = call->flags;
+    if (is_exclusive(call))
+        view_note(view, call->id, OPEN_EXCLUDES);
+    else if (!call->existed && !(flags & O_TRUNC))
+        view_note(view, call->id, OPEN_FINDS_NOTHING);
+    if (!call->existed)
+        view_note(view, call->id, OPEN_CREATES);
+    if (flags & O_TRUNC)
+        view_note(view, call->id, OPEN_EMPTIES);
+    if ((flags & O_ACCMODE) == O_RDONLY)
+        view_note(view, call->id, OPEN_READS);
+    else
+        view_note(view, call->id, flags & O_APPEND ? OPEN_MAY_APPEND : OPEN_MAY_WRITE);
+}
+
+static void note_replaced(struct view *view, const struct call *call)
+{
+    if (call->kind == CALL_LINK)
+        view_note(view, call->id, OPEN_EXCLUDES);
+    if (call->kind == CALL_EXCHANGE)
+        view_note(view, call->id, OPEN_RENAMES);
+    view_note(view, call->source_id, call->kind == CALL_LINK ? OPEN_READS : OPEN_RENAMES);
+    if (call->kind == CALL_EXCHANGE)
+        view_note(view, call->source_id, OPEN_REPLACES);
+    if (!call->existed)
+        view_note(view, call->id, OPEN_ADDS);
+    view_note(view, call->id, OPEN_REPLACES);
+}
+
+static enum open_event event_of(const struct call *call)
+{
+    switch (call->kind) {
+    case CALL_OPEN:
+        return call->flags & (O_PATH | O_DIRECTORY) ? OPEN_LOOKS : OPEN_READS;
+    case CALL_LIST:
+        return OPEN_LISTS;
+    case CALL_WALK:
+        return OPEN_WALKS;
+    case CALL_SEARCH:
+        return OPEN_SEARCHES;
+    case CALL_EXECUTE:
+        return OPEN_EXECUTES;
+    case CALL_LOCK:
+        return OPEN_LOCKS;
+    case CALL_LOCK_ALONE:
+        return OPEN_LOCKS_ALONE;
+    case CALL_MAKE_DIRECTORY:
+        return OPEN_MAKES_DIRECTORY;
+    case CALL_MAKE_NODE:
+        return OPEN_CREATES;
+    case CALL_REMOVE:
+        return OPEN_REMOVES;
+    case CALL_EMPTY:
+        return OPEN_EMPTIES;
+    case CALL_RESIZE:
+        return OPEN_OVERWRITES;
+    case CALL_CHANGE_MODE:
+        return OPEN_CHANGES_MODE;
+    default:
+        return OPEN_LOOKS;
     }
-    return true;
 }
 
-static void unlock_record(void)
+static void note_use(struct view *view, struct call *call)
 {
-    atomic_flag_clear(&record->lock);
+    enum open_event event = event_of(call);
+    call->id = names_find(view, call->at, wishes_of(call));
+    if (!call->id)
+        return;
+    const struct open_entry *entry = view_entry(view, call->id);
+    if (open_entry_awaits_write(entry))
+        probe(view, call->id, call->at, true);
+    if (event == OPEN_READS && entry->flags & (OPEN_WAS_DIRECTORY | OPEN_HAS_MADE_DIRECTORY))
+        event = OPEN_LOOKS;
+    view_note(view, call->id, event);
+    if (event == OPEN_LOOKS)
+        call->id = 0;
 }
 
-/* The lock is held unless it returns NULL. */
-static struct open_entry *lock_entry(const char *real)
+static void note_success(struct view *view, struct call *call)
 {
-    if (!is_recorded(real) || !lock_record())
-        return NULL;
-    struct open_entry *entry = open_record_find(record, real + top_length);
-    if (!entry && record_file_grow(record, record_path))
-        entry = open_record_find(record, real + top_length);
-    if (!entry) {
-        record->has_gap = true;
-        unlock_record();
+    if (call->moves_links)
+        view->record->links_version++;
+    if (!may_change(call))
+        note_use(view, call);
+    else if (call->kind == CALL_OPEN)
+        note_opened_to_change(view, call);
+    else if (call->kind >= CALL_SYMLINK && call->kind <= CALL_EXCHANGE)
+        note_replaced(view, call);
+    else
+        view_note(view, call->id, event_of(call));
+}
+
+/* ---- after a failure ---- */
+
+static void note_miss(struct view *view, const struct call *call)
+{
+    struct path_at at = call->at;
+    unsigned wishes = NAME_IS_MISSING;
+    if (call->source.path && !probe(view, 0, call->source, false))
+        at = call->source;
+    else if (is_creating(call))
+        wishes |= NAME_OF_PARENT;
+    view_note(view, names_find(view, at, wishes),
+              call->kind == CALL_REMOVE ? OPEN_REMOVES_NOTHING : OPEN_MISSES);
+}
+
+static void note_failure(struct view *view, const struct call *call, int failure)
+{
+    if (failure == ENOENT) {
+        note_miss(view, call);
+        return;
     }
-    return entry;
-}
-
-void notes_begin(void)
-{
-    const char *path = getenv(OPEN_RECORD_VARIABLE), *here = getenv(FOLDER_HERE);
-    if (!path || !here || strlen(path) >= sizeof(record_path))
+    /* ENOTDIR may also mean that the last name is there, but is no directory. */
+    if (failure == ENOTDIR && !probe(view, 0, call->at, false)) {
+        note_miss(view, call);
         return;
-    memcpy(record_path, path, strlen(path) + 1);
-    top_length = path_of_directory(AT_FDCWD, here, top);
-    record = top_length > 0 ? record_file_map(path) : NULL;
-    if (record && getenv(OPEN_HOOK_FIRST))
-        record->hooked_count++;
-    unsetenv(OPEN_HOOK_FIRST);
+    }
+    if (failure == EEXIST && is_exclusive(call))
+        view_note(view, call->id, OPEN_EXCLUDES);
+    view_note(view, names_find(view, call->at, follows(call) ? NAME_FOLLOWS : 0), OPEN_LOOKS);
 }
 
-/* ---- paths ---- */
-
-static void note_path(int directory, const char *path, size_t length, enum open_event event)
+/* The failures that tell something about the name. */
+static bool is_telling(int failure)
 {
-    char real[PATH_MAX];
-    struct open_entry *entry = resolve_path(directory, path, length, real) ? lock_entry(real)
-                                                                           : NULL;
-    if (!entry)
+    return failure == ENOENT || failure == ENOTDIR || failure == EEXIST || failure == EACCES ||
+           failure == EISDIR || failure == ENOTEMPTY || failure == EINVAL || failure == EROFS;
+}
+
+void notes_after(struct view *view, struct call *call, int failure)
+{
+    const unsigned wishes = failure == ENOENT ? NAME_IS_MISSING : wishes_of(call);
+    if ((failure && !is_telling(failure)) || is_left_out(view, call, wishes) || !view_enter(view)) {
+        call->id = 0;
         return;
-    open_entry_note(record, entry, event, NULL, now_us());
-    unlock_record();
+    }
+    const int saved_errno = errno;
+    if (failure) {
+        note_failure(view, call, failure);
+        call->id = 0;
+    } else {
+        note_success(view, call);
+    }
+    view_leave(view);
+    errno = saved_errno;
 }
 
-void notes_path(int directory, const char *path, enum open_event event)
-{
-    int saved_errno;
-    if (!path || !begin_note(&saved_errno))
-        return;
-    note_path(directory, path, strlen(path), event);
-    end_note(saved_errno);
-}
+/* ---- other ways in ---- */
 
-bool notes_is_missing(int directory, const char *path)
+[[gnu::noinline]] static bool has_parent(const struct view *view, struct path_at at)
 {
+    char parent[PATH_MAX];
     struct stat status;
-    int saved_errno;
-    if (!begin_note(&saved_errno))
-        return false;
-    const long found = syscall(SYS_newfstatat, directory, path, &status, AT_SYMLINK_NOFOLLOW);
-    end_note(saved_errno);
-    return found < 0;
-}
-
-/* ---- listings ---- */
-
-/* The first |length| bytes of |real| are a directory with its final slash. The rest is lost. */
-static void note_listing(char real[PATH_MAX], size_t length, enum open_event event)
-{
-    if (length == 0 || length + sizeof(".") > PATH_MAX)
-        return;
-    memcpy(real + length, ".", sizeof("."));
-    struct open_entry *entry = lock_entry(real);
-    if (!entry)
-        return;
-    open_entry_note(record, entry, event, NULL, now_us());
-    unlock_record();
-}
-
-void notes_listing(int directory, const char *path, enum open_event event)
-{
-    char real[PATH_MAX];
-    int saved_errno;
-    if (!path || !begin_note(&saved_errno))
-        return;
-    note_listing(real, path_of_directory(directory, path, real), event);
-    end_note(saved_errno);
-}
-
-void notes_pattern(const char *pattern)
-{
-    char directory[PATH_MAX];
-    const char *wildcard = pattern ? strpbrk(pattern, "*?[{") : NULL;
-    if (!wildcard || wildcard - pattern >= PATH_MAX)
-        return;
-    const size_t length = parent_length(pattern, (size_t)(wildcard - pattern) + 1);
-    memcpy(directory, pattern, length);
-    directory[length] = '\0';
-    notes_listing(AT_FDCWD, directory, strchr(wildcard, '/') ? OPEN_WALKS : OPEN_LISTS);
-}
-
-/* ---- programs ---- */
-
-static bool read_at(int fd, void *to, size_t size, uint64_t at)
-{
-    return syscall(SYS_pread64, fd, to, size, at) == (long)size;
-}
-
-/* True for a program of 32 bits, and for one without a dynamic loader. */
-static bool cannot_load_hook(int fd)
-{
-    Elf64_Ehdr head;
-    Elf64_Phdr segment;
-    if (!read_at(fd, &head, sizeof(head), 0) || memcmp(head.e_ident, ELFMAG, SELFMAG) != 0)
-        return false;
-    for (size_t i = 0; head.e_ident[EI_CLASS] == ELFCLASS64 && i < head.e_phnum; i++) {
-        if (!read_at(fd, &segment, sizeof(segment), head.e_phoff + i * sizeof(segment)) ||
-            segment.p_type == PT_INTERP)
-            return false;
+    size_t length = 0;
+    for (size_t i = 0; at.path[i] && i < sizeof(parent) - 1; i++) {
+        parent[i] = at.path[i];
+        if (i > 0 && at.path[i - 1] == '/' && at.path[i] != '/')
+            length = i;
     }
-    return true;
+    parent[length] = '\0';
+    return length == 0 || view_stat(view, at.directory, parent, 0, &status);
 }
 
-/* The dynamic loader looks like a static program, but preloads the hook. Python runs ldconfig to
- * find a library, and that reads no file of the user's. */
-static bool belongs_to_loader(const char *name)
+static int foresee_failure(struct view *view, const struct call *call)
 {
-    return strncmp(name, "ld", 2) == 0 && (strstr(name, ".so") || strcmp(name, "ldconfig") == 0);
+    if (call->source.path && !probe(view, 0, call->source, false))
+        return ENOENT;
+    const mode_t mode = probe(view, 0, call->at, follows(call));
+    if (mode == 0 && errno != ENOENT)
+        return errno;
+    if (mode == 0)
+        return is_creating(call) && has_parent(view, call->at) ? 0 : ENOENT;
+    if (is_exclusive(call) || (call->kind >= CALL_MAKE_DIRECTORY && call->kind <= CALL_SYMLINK))
+        return EEXIST;
+    if (call->kind >= CALL_LIST && call->kind <= CALL_SEARCH && !S_ISDIR(mode))
+        return ENOTDIR;
+    return call->kind == CALL_OPEN && may_change(call) && S_ISDIR(mode) ? EISDIR : 0;
 }
 
-void notes_program(const char *path)
+void notes_foresee(struct view *view, struct call *call)
 {
-    struct open_file_state state;
-    int saved_errno;
-    const char *slash = path ? strrchr(path, '/') : NULL;
-    if (!slash || belongs_to_loader(slash + 1) || !begin_note(&saved_errno))
+    if (is_left_out(view, call, wishes_of(call)))
         return;
-    const int fd = find_state(AT_FDCWD, path, &state)
-                       ? (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC)
-                       : -1;
-    if (fd >= 0 && cannot_load_hook(fd))
-        record->has_unhooked_child = true;
-    if (fd >= 0)
-        syscall(SYS_close, fd);
-    end_note(saved_errno);
+    const int saved_errno = errno, failure = foresee_failure(view, call);
+    notes_before(view, call);
+    notes_after(view, call, failure);
+    errno = saved_errno;
 }
 
-/* ---- opening ---- */
-
-void notes_prepare_open(struct opening *opening)
+void notes_by_descriptor(struct view *view, struct call call)
 {
-    struct open_file_state state;
-    int saved_errno;
-    if (!(opening->flags & (O_CREAT | O_TRUNC)) || !begin_note(&saved_errno))
+    char path[PATH_MAX];
+    struct stat status;
+    if (!view_enter(view))
         return;
-    opening->adds_name = !find_state(opening->directory, opening->path, &state);
-    opening->makes_blank = opening->adds_name || (opening->flags & O_TRUNC && state.size_bytes > 0);
-    end_note(saved_errno);
-}
-
-/* Fortran opens every file for both reading and writing, so such a descriptor counts for what is
- * done with it. A stream cannot be followed, and only its modes "r" and "r+" count as reading.
- * A shell passes its write-only descriptors on, so their closing proves nothing. */
-static uint32_t note_opened(const struct opening *opening, struct open_entry *entry,
-                            const struct open_file_state *state)
-{
-    const int flags = opening->flags, access = flags & O_ACCMODE;
-    const uint64_t time_us = now_us();
-    if (flags & O_CREAT)
-        open_entry_note(record, entry, OPEN_ENSURES, state, time_us);
-    if (opening->adds_name)
-        open_entry_note(record, entry, OPEN_ADDS, state, time_us);
-    if (opening->makes_blank)
-        open_entry_note(record, entry, OPEN_CREATES, state, time_us);
-    if (access == O_RDONLY || (opening->is_stream && !(flags & O_CREAT)))
-        open_entry_note(record, entry, OPEN_READS, state, time_us);
-    if (access == O_RDONLY)
-        return 0;
-    open_entry_note(record, entry, OPEN_MAY_WRITE, state, time_us);
-    if (flags & O_APPEND)
-        entry->flags |= OPEN_HAS_APPENDED;
-    const uint32_t watch = (uint32_t)((char *)entry - (char *)record) | AWAITS_WRITE;
-    if (access == O_RDWR)
-        return watch | AWAITS_READ | AWAITS_CLOSE;
-    return opening->is_stream ? watch | AWAITS_CLOSE : watch;
-}
-
-static void note_descriptor_opened(const struct opening *opening, int fd)
-{
-    char real[PATH_MAX];
-    struct open_file_state state;
-    uint32_t watch = 0;
-    const bool is_ours = !(opening->flags & (O_PATH | O_DIRECTORY)) &&
-                         path_of_descriptor(fd, real) > 0 && is_recorded(real);
-    struct open_entry *entry = is_ours && find_state(fd, "", &state) ? lock_entry(real) : NULL;
-    if (entry) {
-        watch = note_opened(opening, entry, &state);
-        const bool reads_back = !watch && entry->flags & OPEN_HAS_WRITTEN;
-        unlock_record();
-        if (reads_back)
-            note_listing(real, parent_length(real, strlen(real)), OPEN_READS_BACK);
-    }
-    if (fd < WATCHED_MAX)
-        watches[fd] = watch;
-}
-
-/* If a file cannot be created, it is the directory that is missing. */
-void notes_open(const struct opening *opening, int fd)
-{
-    const char *path = opening->path;
-    int saved_errno;
-    if (!begin_note(&saved_errno))
+    const int saved_errno = errno;
+    const bool has_name = view_stat(view, call.at.directory, "", AT_EMPTY_PATH, &status) &&
+                          status.st_nlink > 0 &&
+                          names_of_descriptor(view, call.at.directory, path) > 0;
+    view_leave(view);
+    errno = saved_errno;
+    if (!has_name)
         return;
-    if (fd >= 0)
-        note_descriptor_opened(opening, fd);
-    else if (saved_errno == ENOENT && path)
-        note_path(opening->directory, path,
-                  opening->flags & O_CREAT ? parent_length(path, strlen(path)) : strlen(path),
-                  OPEN_MISSES);
-    end_note(saved_errno);
+    call.at = (struct path_at){AT_FDCWD, path};
+    notes_before(view, &call);
+    notes_after(view, &call, 0);
 }
 
-/* ---- descriptors ---- */
-
-static struct open_entry *entry_of(uint32_t watch)
+void notes_event(struct view *view, uint32_t id, enum open_event event)
 {
-    return (void *)((char *)record + (watch & ~(uint32_t)AWAITS_ANY));
-}
-
-/* Fortran appends without O_APPEND, but it also replaces a file without O_TRUNC. Only an append
- * makes the file grow by all that was written. */
-static bool is_first_append(const struct open_entry *entry, const struct open_file_state *state,
-                            size_t written_bytes)
-{
-    return !(entry->flags & OPEN_HAS_WRITTEN) && entry->state.size_bytes > 0 &&
-           state->size_bytes >= entry->state.size_bytes + written_bytes;
-}
-
-/* Returns what remains of the |watch|. The descriptor may have been closed unseen and reused. */
-static uint32_t note_watched(int fd, uint32_t watch, enum open_event event, size_t moved_bytes)
-{
-    struct open_entry *entry = entry_of(watch);
-    struct open_file_state state;
-    if (!find_state(fd, "", &state) || state.inode != entry->state.inode || !lock_record())
-        return 0;
-    if (event == OPEN_WRITES && is_first_append(entry, &state, moved_bytes))
-        entry->flags |= OPEN_HAS_APPENDED;
-    open_entry_note(record, entry, event, &state, now_us());
-    if (entry->flags & OPEN_HAS_WRITTEN)
-        watch &= ~(uint32_t)(AWAITS_READ | AWAITS_WRITE);
-    unlock_record();
-    return event == OPEN_READS ? watch & ~(uint32_t)AWAITS_READ : watch;
-}
-
-void notes_descriptor(int fd, enum open_event event, size_t moved_bytes)
-{
-    const uint32_t watch = fd >= 0 && fd < WATCHED_MAX ? watches[fd] : 0;
-    const uint32_t awaited = event == OPEN_READS ? AWAITS_READ : AWAITS_WRITE;
-    int saved_errno;
-    if (!(watch & awaited) || !begin_note(&saved_errno))
+    if (!id || !view_enter(view))
         return;
-    watches[fd] = note_watched(fd, watch, event, moved_bytes);
-    end_note(saved_errno);
-}
-
-uint32_t notes_prepare_close(int fd)
-{
-    return fd >= 0 && fd < WATCHED_MAX && watches[fd] ? atomic_exchange(&watches[fd], 0) : 0;
-}
-
-static void note_closed(uint32_t watch)
-{
-    char real[PATH_MAX];
-    struct open_file_state memory;
-    struct open_entry *entry = entry_of(watch);
-    const char *name = open_entry_name(record, entry);
-    memcpy(real, top, top_length);
-    memcpy(real + top_length, name, strlen(name) + 1);
-    const struct open_file_state *state = find_state(AT_FDCWD, real, &memory);
-    if (!lock_record())
-        return;
-    open_entry_note(record, entry, watch & AWAITS_CLOSE ? OPEN_CLOSES : OPEN_LOOKS, state,
-                    now_us());
-    unlock_record();
-}
-
-void notes_close(uint32_t watch)
-{
-    int saved_errno;
-    if (!watch || !begin_note(&saved_errno))
-        return;
-    note_closed(watch);
-    end_note(saved_errno);
+    view_note(view, id, event);
+    view_leave(view);
 }

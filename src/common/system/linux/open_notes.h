@@ -1,42 +1,53 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The inner half of system/open_hook.h: turns the calls of a process into events of the record.
- * These functions follow the real call, keep errno, and do nothing without a record. |directory|
- * and |path| are as for openat(). */
+/* Turns the calls of a program into events of the record, for both ways of system/open_hook.h.
+ * These functions keep errno, and do nothing without a record. */
 #ifndef SYSTEM_LINUX_OPEN_NOTES_H
 #define SYSTEM_LINUX_OPEN_NOTES_H
 
-#include "base/open_record.h"
+#include "system/linux/open_names.h"
 
-struct opening {
-    int directory;
-    const char *path;
-    int flags;        /* of open() */
-    bool is_stream;   /* stdio reads and writes without the hook */
-    bool makes_blank; /* it creates or empties the file */
-    bool adds_name;   /* it creates the file */
+enum call_kind {
+    CALL_OPEN,
+    CALL_LOOK,
+    CALL_LIST,
+    CALL_WALK,   /* lists the subdirectories too */
+    CALL_SEARCH, /* lists for Python's imports */
+    CALL_EXECUTE,
+    CALL_LOCK,
+    CALL_LOCK_ALONE,
+    /* These change something. */
+    CALL_MAKE_DIRECTORY,
+    CALL_MAKE_NODE,
+    CALL_SYMLINK,
+    CALL_LINK,
+    CALL_RENAME,
+    CALL_EXCHANGE,
+    CALL_REMOVE,
+    CALL_EMPTY,
+    CALL_RESIZE,
+    CALL_CHANGE_MODE
 };
 
-void notes_begin(void);
+struct call {
+    enum call_kind kind;
+    struct path_at at;
+    struct path_at source; /* of a link or rename */
+    int flags;             /* of open(); for other kinds only O_NOFOLLOW counts */
 
-/* Precedes the real call, and sets |makes_blank| and |adds_name|. */
-void notes_prepare_open(struct opening *opening);
-void notes_open(const struct opening *opening, int fd);
-/* |event| is OPEN_MISSES, OPEN_ADDS, OPEN_CREATES, OPEN_WRITES or OPEN_REMOVES. */
-void notes_path(int directory, const char *path, enum open_event event);
-/* Precedes a call that may replace |path|. */
-bool notes_is_missing(int directory, const char *path);
-/* |event| is OPEN_LISTS, OPEN_WALKS or OPEN_SEARCHES. An empty |path| means |directory| itself. */
-void notes_listing(int directory, const char *path, enum open_event event);
-/* Notes the listings that glob() makes for |pattern|. */
-void notes_pattern(const char *pattern);
-/* |event| is OPEN_READS, OPEN_WRITES or OPEN_LOOKS, and has moved so many bytes. It costs one load
- * for a descriptor about which all is known. */
-void notes_descriptor(int fd, enum open_event event, size_t moved_bytes);
-/* The first precedes the real call, after which another thread may get the number. The second
- * takes its result. */
-uint32_t notes_prepare_close(int fd);
-void notes_close(uint32_t watch);
-/* Call it before the program |path| is started. */
-void notes_program(const char *path);
+    /* These begin as zeros. */
+    uint32_t id, source_id;
+    bool existed, moves_links;
+};
+
+/* One precedes the real call, and the other gets its errno value, or 0. Afterwards |id| is that of
+ * the file, or 0 if it is left out or the call has failed. An opening with O_RDWR does not count as
+ * a read, since Fortran opens every file so. */
+void notes_before(struct view *view, struct call *call);
+void notes_after(struct view *view, struct call *call, int failure);
+/* Does both for a call that is yet to be made, with the result that it will probably have. */
+void notes_foresee(struct view *view, struct call *call);
+/* For a successful call on a descriptor, which is in the |directory| of |at|. */
+void notes_by_descriptor(struct view *view, struct call call);
+void notes_event(struct view *view, uint32_t id, enum open_event event);
 
 #endif

@@ -33,16 +33,25 @@ static void send_clock(int from, int to)
         open_record_learn(records[to], site, records[from]->clock[site]);
 }
 
+static struct open_entry *entry_of(uint32_t site)
+{
+    return open_record_find(records[site], OPEN_RECORD_BYTES_MIN, "file", strlen("file"));
+}
+
 static void act(int site, char deed)
 {
-    static const char letters[] = "rmeocwnxlk"; /* in the order of enum open_event */
+    static const char letters[] = "rmeocwxa";
+    static const enum open_event events[] = {OPEN_READS,     OPEN_MISSES,    OPEN_FINDS_NOTHING,
+                                             OPEN_MAY_WRITE, OPEN_CREATES,   OPEN_REPLACES,
+                                             OPEN_REMOVES,   OPEN_MAY_APPEND};
+    struct open_entry *entry = entry_of((uint32_t)site);
+    open_entry_begin(entry, OPEN_EXISTED, (struct open_file_state){1, 1, 1});
     if (deed == 'u')
         states[site].size_bytes++;
-    else if (deed == 'a')
-        open_record_find(records[site], "file")->flags |= OPEN_HAS_APPENDED;
+    else if (deed == 'l' || deed == 'k')
+        open_entry_compare(records[site], entry, states[site], now_us);
     else
-        open_entry_note(records[site], open_record_find(records[site], "file"),
-                        (enum open_event)(strchr(letters, deed) - letters), &states[site], now_us);
+        open_entry_note(records[site], entry, events[strchr(letters, deed) - letters], now_us);
 }
 
 /* |places| has a digit for each site. */
@@ -50,7 +59,7 @@ static struct stale_verdict judge(const char *places)
 {
     static struct file_use uses[SITES];
     for (uint32_t site = 0; site < SITES; site++) {
-        const struct open_entry *entry = open_record_find(records[site], "file");
+        const struct open_entry *entry = entry_of(site);
         uses[site] = (struct file_use){site, SITES, (uint32_t)places[site], entry->flags, {{0}}};
         for (size_t mark = 0; mark < OPEN_MARKS; mark++) {
             const struct open_moment moment = entry->moments[mark];
@@ -150,19 +159,6 @@ static void test_drawn_stories(void)
     OK(is_sound, "no stale read passes, and no other one fails");
 }
 
-static void test_capacity(void)
-{
-    char name[32];
-    size_t added = 0, found = 0;
-    begin_story();
-    while (str_format(name, sizeof(name), "%zu", added) && open_record_find(records[0], name))
-        added++;
-    for (const struct open_entry *entry = NULL; (entry = open_record_next(records[0], entry));)
-        found++;
-    OK(added > 100 && found == added, "a full record lists all its files");
-    OK(open_record_find(records[0], "7") != NULL, "and still finds them");
-}
-
 static bool matches(const char *pattern, const char *name)
 {
     struct strbuf patterns = {0};
@@ -184,7 +180,6 @@ int main(void)
 {
     test_stories();
     test_drawn_stories();
-    test_capacity();
     test_patterns();
     return tap_done();
 }

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The library's functions that take a descriptor. */
+#undef _FORTIFY_SOURCE
+#undef _FILE_OFFSET_BITS
+#undef _TIME_BITS
+#include "system/linux/open_library.h"
+#include "system/linux/open_tracks.h"
+
+#include <fcntl.h>
+#include <stdarg.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { OWN_DESCRIPTION_SETLK = 37 /* F_OFD_SETLK */, OWN_DESCRIPTION_SETLKW };
+
+/* ---- reading and writing ---- */
+
+static ssize_t after_read(int fd, ssize_t moved)
+{
+    if (moved >= 0 && tracks_is_followed(fd))
+        tracks_read(library_view(), fd);
+    return moved;
+}
+
+static ssize_t after_write(int fd, ssize_t moved)
+{
+    if (moved > 0 && tracks_is_followed(fd))
+        tracks_wrote(library_view(), fd, (size_t)moved);
+    return moved;
+}
+
+#define TRANSFER_HOOK(name, after, arguments, ...)                                                 \
+    HOOK(ssize_t, name, int fd, __VA_ARGS__)                                                       \
+    {                                                                                              \
+        return after(fd, NEXT(name) arguments);                                                    \
+    }
+
+/* |size| is empty or 64. */
+#define TRANSFER_HOOKS(size)                                                                       \
+    TRANSFER_HOOK(pread##size, after_read, (fd, to, count, at), void *to, size_t count, off_t at)  \
+    TRANSFER_HOOK(__pread##size##_chk, after_read, (fd, to, count, at, room), void *to,            \
+                  size_t count, off_t at, size_t room)                                             \
+    TRANSFER_HOOK(preadv##size, after_read, (fd, parts, count, at), const void *parts, int count,  \
+                  off_t at)                                                                        \
+    TRANSFER_HOOK(pwrite##size, after_write, (fd, from, count, at), const void *from,              \
+                  size_t count, off_t at)                                                          \
+    TRANSFER_HOOK(pwritev##size, after_write, (fd, parts, count, at), const void *parts,           \
+                  int count, off_t at)                                                             \
+    HOOK(ssize_t, sendfile##size, int to, int from, void *at, size_t count)                        \
+    {                                                                                              \
+        return after_write(to, after_read(from, NEXT(sendfile##size)(to, from, at, count)));       \
+    }
+
+TRANSFER_HOOKS()
+TRANSFER_HOOKS(64)
+TRANSFER_HOOK(read, after_read, (fd, to, count), void *to, size_t count)
+TRANSFER_HOOK(__read_chk, after_read, (fd, to, count, room), void *to, size_t count, size_t room)
+TRANSFER_HOOK(readv, after_read, (fd, parts, count), const void *parts, int count)
+TRANSFER_HOOK(preadv64v2, after_read, (fd, parts, count, at, flags), const void *parts, int count,
+              off_t at, int flags)
+TRANSFER_HOOK(write, after_write, (fd, from, count), const void *from, size_t count)
+TRANSFER_HOOK(writev, after_write, (fd, parts, count), const void *parts, int count)
+
+HOOK(ssize_t, copy_file_range, int from, void *from_at, int to, void *to_at, size_t count,
+     unsigned flags)
+{
+    return after_write(
+        to, after_read(from, NEXT(copy_file_range)(from, from_at, to, to_at, count, flags)));
+}
+
+/* ---- copying and closing ---- */
+
+static int after_copy(int fd, int copy)
+{
+    tracks_copied(library_own_view(), fd, copy);
+    return copy;
+}
+
+HOOK(int, dup, int fd)
+{
+    return after_copy(fd, NEXT(dup)(fd));
+}
+
+HOOK(int, dup2, int fd, int copy)
+{
+    return after_copy(fd, NEXT(dup2)(fd, copy));
+}
+
+HOOK(int, dup3, int fd, int copy, int flags)
+{
+    return after_copy(fd, NEXT(dup3)(fd, copy, flags));
+}
+
+HOOK(int, close, int fd)
+{
+    tracks_closing(library_own_view(), fd);
+    return NEXT(close)(fd);
+}
+
+/* ---- locks and changes ---- */
+
+/* The attempt counts, since its failure may steer the program. */
+static void note_lock(int fd, bool is_exclusive)
+{
+    tracks_used(library_view(), fd, is_exclusive ? CALL_LOCK_ALONE : CALL_LOCK,
+                is_exclusive ? OPEN_LOCKS_ALONE : OPEN_LOCKS);
+}
+
+HOOK(int, flock, int fd, int operation)
+{
+    if (operation & (LOCK_SH | LOCK_EX))
+        note_lock(fd, operation & LOCK_EX);
+    return NEXT(flock)(fd, operation);
+}
+
+static int control(int (*next)(int fd, int command, ...), int fd, int command, void *argument)
+{
+    const struct flock *lock = argument;
+    const bool is_lock = command == F_SETLK || command == F_SETLKW ||
+                         command == OWN_DESCRIPTION_SETLK || command == OWN_DESCRIPTION_SETLKW;
+    if (is_lock && lock && lock->l_type != F_UNLCK)
+        note_lock(fd, lock->l_type == F_WRLCK);
+    const int result = next(fd, command, argument);
+    return command == F_DUPFD || command == F_DUPFD_CLOEXEC ? after_copy(fd, result) : result;
+}
+
+static int after_change(int fd, enum call_kind kind, enum open_event event, int status)
+{
+    if (status == 0)
+        tracks_used(library_view(), fd, kind, event);
+    return status;
+}
+
+static void *after_map(void *address, size_t count, int protection, int flags, int fd)
+{
+    if (fd >= 0 && address != MAP_FAILED && !(flags & MAP_ANONYMOUS))
+        tracks_mapped(library_view(), fd, address, count,
+                      protection & PROT_WRITE && flags & MAP_SHARED);
+    return address;
+}
+
+#define CONTROL_HOOKS(size)                                                                        \
+    HOOK(int, fcntl##size, int fd, int command, ...)                                               \
+    {                                                                                              \
+        va_list rest;                                                                              \
+        va_start(rest, command);                                                                   \
+        void *argument = va_arg(rest, void *);                                                     \
+        va_end(rest);                                                                              \
+        return control(NEXT(fcntl##size), fd, command, argument);                                  \
+    }                                                                                              \
+    HOOK(int, lockf##size, int fd, int command, off_t count)                                       \
+    {                                                                                              \
+        if (command != F_ULOCK)                                                                    \
+            note_lock(fd, command != F_TEST);                                                      \
+        return NEXT(lockf##size)(fd, command, count);                                              \
+    }                                                                                              \
+    HOOK(int, ftruncate##size, int fd, off_t count)                                                \
+    {                                                                                              \
+        return after_change(fd, count > 0 ? CALL_RESIZE : CALL_EMPTY,                              \
+                            count > 0 ? OPEN_OVERWRITES : OPEN_EMPTIES,                            \
+                            NEXT(ftruncate##size)(fd, count));                                     \
+    }                                                                                              \
+    HOOK(void *, mmap##size, void *wish, size_t count, int protection, int flags, int fd,          \
+         off_t at)                                                                                 \
+    {                                                                                              \
+        return after_map(NEXT(mmap##size)(wish, count, protection, flags, fd, at), count,          \
+                         protection, flags, fd);                                                   \
+    }
+
+CONTROL_HOOKS()
+CONTROL_HOOKS(64)
+
+HOOK(int, munmap, void *address, size_t count)
+{
+    if (tracks_has_maps())
+        tracks_unmapped(library_own_view(), address, count);
+    return NEXT(munmap)(address, count);
+}
+
+HOOK(int, fchmod, int fd, unsigned mode)
+{
+    return after_change(fd, CALL_CHANGE_MODE, OPEN_CHANGES_MODE, NEXT(fchmod)(fd, mode));
+}
+
+HOOK(int, fchown, int fd, uid_t user, gid_t group)
+{
+    return after_change(fd, CALL_CHANGE_MODE, OPEN_CHANGES_MODE, NEXT(fchown)(fd, user, group));
+}
+
+HOOK(int, futimens, int fd, const void *times)
+{
+    return after_change(fd, CALL_CHANGE_MODE, OPEN_CHANGES_MODE, NEXT(futimens)(fd, times));
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Follows the descriptors and maps of a process that has the recorder's library. These functions
+ * keep errno, and cost one load for a descriptor about which all is known. */
+#ifndef SYSTEM_LINUX_OPEN_TRACKS_H
+#define SYSTEM_LINUX_OPEN_TRACKS_H
+
+#include "system/linux/open_notes.h"
+
+/* Takes over those that the program has inherited. */
+void tracks_adopt(struct view *view);
+/* |id| may be 0. */
+void tracks_opened(struct view *view, int fd, uint32_t id, int flags);
+/* From now on stdio reads and writes it, which the library does not see. */
+void tracks_streamed(struct view *view, int fd, bool reads, bool writes);
+void tracks_copied(struct view *view, int fd, int copy);
+/* Precedes the real call, after which another thread may get the number. */
+void tracks_closing(struct view *view, int fd);
+/* The same for a stream, whose closing may write. The second follows the real call. */
+uint32_t tracks_take(int fd);
+void tracks_end_stream(struct view *view, uint32_t track);
+
+bool tracks_is_followed(int fd);
+void tracks_read(struct view *view, int fd);
+void tracks_wrote(struct view *view, int fd, size_t written_bytes);
+/* Notes the writes that the file's size and time show. */
+void tracks_compare(struct view *view, int fd);
+/* For a lock or change, which is |kind| as a call and |event| for the record. */
+void tracks_used(struct view *view, int fd, enum call_kind kind, enum open_event event);
+
+void tracks_mapped(struct view *view, int fd, const void *address, size_t size, bool writes);
+bool tracks_has_maps(void);
+void tracks_unmapped(struct view *view, const void *address, size_t size);
+
+/* Adds this process to the readers and writers of the files that it holds, or takes it away. */
+void tracks_count_holds(struct view *view, bool holds);
+/* Another program will inherit them. */
+void tracks_bequeath(struct view *view);
+
+#endif

@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the watcher (system/linux/open_watcher.h) makes of a call. It sees the call beforehand, so
+ * it foresees the result. It does not see read() and write(), so a file that is opened for reading
+ * counts as read until it is closed. */
+#ifndef SYSTEM_LINUX_OPEN_WATCHED_H
+#define SYSTEM_LINUX_OPEN_WATCHED_H
+
+#include "system/linux/open_calls.h"
+
+enum {
+    I386_EXIT_GROUP = 252,
+    I386_CLOSE = 6,
+    I386_FCNTL = 55,
+    I386_FCNTL64 = 221,
+    I386_SETLK64 = 13,
+    I386_SETLKW64 = 14,
+    OWN_DESCRIPTION_SETLK = 37, /* F_OFD_SETLK */
+    OWN_DESCRIPTION_SETLKW = 38
+};
+
+struct watched_call {
+    pid_t thread;
+    bool is_i386;
+    long number;
+    unsigned long arguments[CALL_ARGUMENTS];
+};
+
+/* Besides system_calls[], it takes the locks of fcntl(), close() and exit_group(). */
+void watched_note(struct view *view, const struct watched_call *made);
+/* All programs have ended. */
+void watched_end(struct view *view);
+
+#endif

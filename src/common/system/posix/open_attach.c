@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* These systems have no recorder. */
+#include "system/open_hook.h"
+
+const bool open_hook_exists = false;
+
+void *open_hook_attach(struct open_record *record, const char *record_path, const char *directory,
+                       struct open_start *start)
+{
+    open_record_note_gap(record, OPEN_GAP_NO_RECORDER, start->path);
+    return nullptr;
+}
+
+int open_hook_main(char **words)
+{
+    return 1;
+}
