@@ -9,6 +9,8 @@
 #include "run/options/options.h"
 #include "run/input/table.h"
 #include "run/util/termseq.h"
+#include "run/verdict/facts.h"
+#include "run/verdict/packages.h"
 
 #include <string.h>
 
@@ -168,6 +170,28 @@ static void try_body(struct rd body)
     strbuf_fini(&result.reason);
 }
 
+/* A judge away from home looks at no file. */
+static void try_evidence(struct rd bytes)
+{
+    const struct brief brief = {.directory = {.text = (char *)"/", .length = 1}};
+    struct strbuf written = {0};
+    struct findings findings = {0};
+    judge_close(judge_open_away(bytes, false));
+    brief_write(&brief, &written);
+    struct judge *judge = judge_open_away(text_reader(&written), false);
+    judge_evidence(judge, "north", bytes, &findings);
+    judge_close(judge);
+    findings_fini(&findings);
+    strbuf_fini(&written);
+}
+
+static void try_imports(const char *text)
+{
+    struct map modules = {0};
+    packages_scan_imports(text, &modules);
+    map_fini(&modules);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0)
@@ -182,6 +206,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     try_cutter(data, size);
     try_hosts(data, size);
     try_body(batch);
+    try_evidence(batch);
+    try_imports(strbuf_text(&whole));
     while (record_next(&batch, &record))
         try_body(record.body);
     strbuf_fini(&whole);

@@ -3,6 +3,7 @@
 #include "system/file.h"
 
 #include "base/utf8.h"
+#include "system/clock.h"
 #include "system/disk.h"
 #include "system/walk.h"
 
@@ -88,6 +89,17 @@ int file_make_parents(const char *path, mode_t mode)
             return -1;
     }
     return 0;
+}
+
+uint64_t file_birth_us(const char *path, const struct stat *status)
+{
+    int64_t birth_ns = timespec_ns(status->st_ctim);
+#ifdef STATX_BTIME
+    struct statx more;
+    if (statx(AT_FDCWD, path, 0, STATX_BTIME, &more) == 0 && more.stx_mask & STATX_BTIME)
+        birth_ns = timespec_ns((struct timespec){more.stx_btime.tv_sec, more.stx_btime.tv_nsec});
+#endif
+    return (uint64_t)birth_ns / NS_PER_US;
 }
 
 bool file_exists_in(const char *folder, const char *name)

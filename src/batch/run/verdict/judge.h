@@ -27,7 +27,6 @@ struct judge_plan {
     bool is_detached;              /* the brief must also serve judge_open_away() */
 };
 
-/* The graver one is greater. */
 enum verdict {
     VERDICT_GOOD,
     VERDICT_BAD_READ, /* the work may be right on another host */

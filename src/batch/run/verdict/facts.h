@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The bytes that pass between judge and witness. Evidence is a sequence of facts. Detached runs
+ * store both (pvm-journal(5)), so the numbers here never change. No I/O. */
+#ifndef RUN_VERDICT_FACTS_H
+#define RUN_VERDICT_FACTS_H
+
+#include "os/digest.h"
+#include "run/verdict/judge.h"
+
+struct brief {
+    enum verdict_door door;
+    bool keeps_own_packages;
+    bool has_all_entries; /* |entries| is complete */
+    uint64_t began_us;    /* since 1970, by her clock */
+    struct strbuf directory, home;
+    struct strbuf venv, python; /* her active one, and the python3 of her PATH; may be empty */
+    /* Word lists. */
+    struct strbuf per_host; /* a pattern that leads out of the directory is absolute */
+    struct strbuf tops;     /* the paths of the entries of / and of her home */
+    struct strbuf entries;  /* of her directory, each behind the digit of its enum ignore_reason */
+};
+
+void brief_write(const struct brief *brief, struct strbuf *bytes);
+/* False if |bytes| are damaged. Free |brief| in both cases. */
+bool brief_read(struct brief *brief, struct rd bytes);
+/* True if |path| lies in her directory, unless that is her home or above it. */
+bool brief_has_in_project(const struct brief *brief, const char *path);
+void brief_fini(struct brief *brief);
+
+enum fact_kind {
+    FACT_READ, /* it has the size, and the digest if that is known */
+    FACT_LOOK, /* only the status was read; it has the size */
+    FACT_MISS,
+    FACT_LISTING, /* |detail| has the visible names, each behind a slash */
+    FACT_WRITE,   /* as a read; |detail| is the nearest directory above that was there before */
+    FACT_REMOVAL,
+    FACT_PACKAGE, /* |path| holds Python's packages; |detail| is "NAME VERSION" */
+    FACT_GAP,     /* the record is incomplete; |detail| says why */
+    FACT_KINDS
+};
+
+enum fact_flag {
+    FACT_IS_INSIDE = 1,      /* it was used in the copy, and not by its absolute path */
+    FACT_IS_BARE = 2,        /* there, or beside the copy, only a part of her files was sent */
+    FACT_WAS_MADE = 4,       /* after the miss, the programs have created it */
+    FACT_IN_OWN_PROJECT = 8, /* the host's own version of her directory has it */
+    FACT_IS_DATED = 16,      /* |time_us| is since 1970 */
+    FACT_IS_OF_PROGRAM = 32, /* every host would have this gap */
+    FACT_IS_APART = 64       /* the packages are those of an environment that is not in PATH */
+};
+
+/* Its strings are borrowed. */
+struct fact {
+    enum fact_kind kind;
+    unsigned flags;
+    const char *path;   /* the corresponding absolute path on her computer */
+    const char *detail; /* nullptr = "" */
+    uint64_t time_us;   /* so long before it was reported */
+    uint64_t size_bytes;
+    struct digest digest;
+};
+
+void fact_write(const struct fact *fact, struct strbuf *evidence);
+/* False at the end, and at damaged bytes, after which |evidence| is bad. */
+bool fact_read(struct rd *evidence, struct fact *fact);
+
+#endif

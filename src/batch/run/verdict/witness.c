@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Goes through the entries of a record that have changed since it last did. */
+#include "run/verdict/witness.h"
+
+#include "base/environment.h"
+#include "base/hash.h"
+#include "base/mem.h"
+#include "os/clock.h"
+#include "os/file_digest.h"
+#include "run/options/per_host.h"
+#include "run/util/outward_links.h"
+#include "run/util/tree.h"
+#include "run/verdict/imports.h"
+#include "run/verdict/location.h"
+#include "run/watch/watch.h"
+#include "system/file.h"
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+extern char **environ;
+
+/* A larger file is read only if she may have it. */
+constexpr uint64_t ALWAYS_READ_BYTES = 16 << 20;
+
+struct witness {
+    struct brief brief;
+    char real_home[PATH_BYTES];
+    struct map told;    /* the set of the uses outside the copy that need no second report */
+    struct map made;    /* the set of the path_key() of what the programs have created there */
+    struct map cursors; /* the address of a record -> struct cursor */
+    struct imports imports;
+};
+
+/* The change counts of a record at the last report, and at the last one of ended work. */
+struct cursor {
+    uint64_t stamp; /* tells the jobs of a slot apart */
+    uint32_t at_last, at_end;
+    bool has_told_gap;
+};
+
+/* One call of witness_testify(). */
+struct hearing {
+    struct witness *witness;
+    const struct open_record *record;
+    struct surroundings around;
+    struct map environments; /* for ownership_find_environment() */
+    uint64_t now_us;
+    bool has_ended;
+    struct strbuf *evidence;
+};
+
+/* An entry of the record. */
+struct use {
+    const struct open_entry *entry;
+    unsigned flags;
+    enum region region;
+    char name[PATH_BYTES]; /* as in the record; for a listing that of the directory */
+    char here[PATH_BYTES], there[PATH_BYTES]; /* absolute, on this host and on her computer */
+};
+
+struct witness *witness_open(struct rd brief)
+{
+    struct witness *witness = allocate(1, sizeof(*witness));
+    const char *home = getenv("HOME");
+    if (!home || !realpath(home, witness->real_home))
+        *witness->real_home = '\0';
+    if (brief_read(&witness->brief, brief))
+        return witness;
+    witness_close(witness);
+    return nullptr;
+}
+
+void witness_close(struct witness *witness)
+{
+    if (!witness)
+        return;
+    brief_fini(&witness->brief);
+    map_fini(&witness->told);
+    map_fini(&witness->made);
+    map_free_values(&witness->cursors);
+    imports_fini(&witness->imports);
+    mem_free(witness);
+}
+
+static struct fact fact_of(const struct hearing *hearing, const struct use *use,
+                           enum fact_kind kind, enum open_mark mark)
+{
+    const uint64_t time_us = use->entry->moments[mark].time_us + OPEN_RECORD_TIME_STEP_US;
+    const bool is_bare = use->region == REGION_BESIDE ||
+                         (use->region == REGION_INSIDE &&
+                          hearing->around.scene->kind == SCENE_BARE);
+    return (struct fact){.kind = kind,
+                         .flags = (use->region == REGION_INSIDE ? FACT_IS_INSIDE : 0) |
+                                  (is_bare ? FACT_IS_BARE : 0),
+                         .path = use->there,
+                         .time_us = hearing->now_us - MIN_OF(time_us, hearing->now_us)};
+}
+
+static bool may_be_hers(const struct hearing *hearing, const char *there)
+{
+    const struct brief *brief = &hearing->witness->brief;
+    const char *home = strbuf_text(&brief->home);
+    const char *rest = path_below(there, home);
+    char top[PATH_BYTES];
+    if (!rest)
+        rest = there + 1;
+    path_format(top, "%.*s", (int)(rest - there + (ptrdiff_t)strcspn(rest, "/")), there);
+    return !*rest || words_have(&brief->tops, top) ||
+           words_have(&brief->tops, path_format(top, "%.*s*", (int)(rest - there), there));
+}
+
+static void add_contents(const struct hearing *hearing, const struct use *use,
+                         const struct stat *status, struct fact *fact)
+{
+    fact->size_bytes = (uint64_t)status->st_size;
+    if (fact->kind != FACT_LOOK &&
+        (fact->size_bytes <= ALWAYS_READ_BYTES || may_be_hers(hearing, use->there)))
+        fact->digest = file_digest(use->here, status);
+}
+
+/* ---- uses ---- */
+
+/* A program that opens a missing file with O_CREAT, and only writes, has not needed it. */
+static bool has_missed(unsigned flags)
+{
+    return !(flags & OPEN_EXISTED) && (flags & OPEN_HAS_MISSED || (flags & OPEN_HAS_FOUND_NOTHING &&
+                                                                   flags & OPEN_HAS_READ_FIRST));
+}
+
+/* Until the work has ended, it may still make the file. */
+static void tell_miss(const struct hearing *hearing, const struct use *use)
+{
+    const char *own_project = hearing->around.scene->own_project;
+    struct fact fact = fact_of(hearing, use, FACT_MISS, OPEN_LAST_MISS);
+    if (use->flags & OPEN_ANY_CHANGE || !hearing->has_ended) {
+        if (use->region == REGION_TEMPORARY || use->region == REGION_SETTINGS)
+            return;
+        fact.flags |= FACT_WAS_MADE;
+    } else if (use->region == REGION_INSIDE && own_project &&
+               file_exists_in(own_project, use->name)) {
+        fact.flags |= FACT_IN_OWN_PROJECT;
+    }
+    fact_write(&fact, hearing->evidence);
+}
+
+static void tell_listing(const struct hearing *hearing, const struct use *use)
+{
+    const struct surroundings *around = &hearing->around;
+    struct fact fact = fact_of(hearing, use, FACT_LISTING, OPEN_LAST_LISTING);
+    struct strbuf names = {0};
+    if (use->region == REGION_INSIDE
+            ? around->scene->kind != SCENE_BARE
+            : str_equal(use->here, around->tmpdir) || !may_be_hers(hearing, use->there))
+        return;
+    DIR *stream = opendir(use->here);
+    if (!stream)
+        return;
+    for (const struct dirent *entry; (entry = readdir(stream));)
+        if (*entry->d_name != '.')
+            text_addf(&names, "/%s", entry->d_name);
+    closedir(stream);
+    fact.detail = names.text;
+    fact_write(&fact, hearing->evidence);
+    strbuf_fini(&names);
+}
+
+static void tell_read(const struct hearing *hearing, const struct use *use)
+{
+    const bool has_read = use->flags & OPEN_HAS_READ;
+    struct fact fact = fact_of(hearing, use, has_read ? FACT_READ : FACT_LOOK, OPEN_FIRST_USE);
+    struct stat status;
+    if (stat(use->here, &status) < 0 || !S_ISREG(status.st_mode))
+        return;
+    add_contents(hearing, use, &status, &fact);
+    fact_write(&fact, hearing->evidence);
+}
+
+/* False for what this host's programs have made, and for its installed environments. */
+static bool may_concern_her(struct hearing *hearing, const struct use *use)
+{
+    char top[PATH_BYTES];
+    return !map_get_flags(&hearing->witness->made, path_key(use->here)) &&
+           ownership_find_environment(&hearing->environments, use->here, top) == ENVIRONMENT_NONE;
+}
+
+static void tell_use(struct hearing *hearing, const struct use *use)
+{
+    const unsigned flags = use->flags;
+    const bool is_private = use->region == REGION_INSIDE || use->region == REGION_BESIDE;
+    if (flags & OPEN_HAS_LISTED) {
+        if (use->region == REGION_INSIDE || may_concern_her(hearing, use))
+            tell_listing(hearing, use);
+    } else if (has_missed(flags)) {
+        tell_miss(hearing, use);
+    } else if (flags & OPEN_EXISTED && flags & (OPEN_HAS_READ | OPEN_HAS_LOOKED) &&
+               !(flags & (OPEN_ANY_CHANGE | OPEN_WAS_DIRECTORY | OPEN_WAS_SPECIAL)) &&
+               (is_private || may_concern_her(hearing, use))) {
+        if (!hearing->witness->brief.keeps_own_packages)
+            imports_note_file(&hearing->witness->imports, use->there, use->here,
+                              flags & OPEN_HAS_EXECUTED);
+        if (!is_private)
+            tell_read(hearing, use);
+    }
+}
+
+/* ---- changes ---- */
+
+/* Writes her path of the nearest directory above that the programs have not made. */
+static void find_base(const struct hearing *hearing, const struct use *use, char base[PATH_BYTES])
+{
+    char here[PATH_BYTES];
+    str_copy(here, sizeof(here), use->here);
+    str_copy(base, PATH_BYTES, use->there);
+    for (char *own, *hers; (own = strrchr(here, '/')) && (hers = strrchr(base, '/'));) {
+        *own = *hers = '\0';
+        if (!map_get_flags(&hearing->witness->made, path_key(here)))
+            return;
+    }
+}
+
+static bool comes_back(const struct hearing *hearing, const struct use *use)
+{
+    const struct scene *scene = hearing->around.scene;
+    if (use->region == REGION_BESIDE)
+        return scene->returns_neighbours || annex_has(use->here + strlen(hearing->around.top));
+    return location_is_among(scene->returned, use->here);
+}
+
+/* A new directory is no result by itself, but one that a rename has brought has files. */
+static void tell_change(struct hearing *hearing, const struct use *use)
+{
+    char base[PATH_BYTES];
+    struct stat status;
+    struct fact fact = fact_of(hearing, use, FACT_WRITE, OPEN_LAST_USE);
+    if ((use->region != REGION_OUTSIDE && use->region != REGION_BESIDE) ||
+        comes_back(hearing, use) ||
+        ownership_find_environment(&hearing->environments, use->here, base) != ENVIRONMENT_NONE)
+        return;
+    if (lstat(use->here, &status) < 0) {
+        fact.kind = FACT_REMOVAL;
+        if (use->flags & OPEN_EXISTED)
+            fact_write(&fact, hearing->evidence);
+    } else if (S_ISDIR(status.st_mode) ? use->flags & OPEN_HAS_REPLACED
+                                       : S_ISREG(status.st_mode) || S_ISLNK(status.st_mode)) {
+        find_base(hearing, use, base);
+        fact.detail = base;
+        add_contents(hearing, use, &status, &fact);
+        fact_write(&fact, hearing->evidence);
+    }
+}
+
+/* ---- the record ---- */
+
+static void describe(const struct hearing *hearing, const struct open_entry *entry, struct use *use)
+{
+    const char *name = open_entry_name(hearing->record, entry);
+    const size_t length = strlen(name);
+    const bool is_listing = length >= 2 && str_equal(name + length - 2, "/.");
+    use->entry = entry;
+    use->flags = entry->flags;
+    path_format(use->name, "%.*s", (int)(is_listing ? MAX_OF(length - 2, 1) : length), name);
+    if (*name == '/')
+        str_copy(use->here, sizeof(use->here), use->name);
+    else
+        path_format(use->here, "%s/%s", hearing->record->directory, use->name);
+    use->region = location_find(&hearing->around, use->name,
+                                is_listing || use->flags & OPEN_WAS_DIRECTORY, use->there);
+}
+
+/* Another job that uses a path outside in the same way, and finds the same file, tells nothing. */
+static bool is_news(struct hearing *hearing, const struct open_entry *entry)
+{
+    const char *name = open_entry_name(hearing->record, entry);
+    const uint64_t numbers[] = {entry->flags, entry->first.size_bytes, entry->first.mtime_ns,
+                                has_missed(entry->flags) && hearing->has_ended};
+    return *name != '/' ||
+           set_add(&hearing->witness->told, hash_bytes(path_key(name), numbers, sizeof(numbers)));
+}
+
+static void hear_uses(struct hearing *hearing, uint32_t since)
+{
+    const struct open_record *record = hearing->record;
+    struct witness *witness = hearing->witness;
+    struct use use;
+    for (const struct open_entry *entry = nullptr;
+         (entry = open_record_next_changed(record, entry, since));) {
+        if (!is_news(hearing, entry))
+            continue;
+        describe(hearing, entry, &use);
+        if (use.flags & OPEN_EXISTED && imports_note_package(&witness->imports, use.here))
+            continue;
+        if (use.region != REGION_OWN)
+            tell_use(hearing, &use);
+        else if (*use.name != '/' && hearing->around.scene->kind == SCENE_SHARED)
+            imports_note_file(&witness->imports, use.there, use.here,
+                              use.flags & OPEN_HAS_EXECUTED);
+        if (*use.name == '/' && use.region != REGION_OWN &&
+            use.flags & (OPEN_HAS_CREATED | OPEN_IS_NEW))
+            set_add(&witness->made, path_key(use.here));
+    }
+}
+
+static void hear_changes(struct hearing *hearing, uint32_t since)
+{
+    const struct open_record *record = hearing->record;
+    struct use use;
+    for (const struct open_entry *entry = nullptr;
+         (entry = open_record_next_changed(record, entry, since));) {
+        if (*open_entry_name(record, entry) != '/' ||
+            !(entry->flags & (OPEN_HAS_CREATED | OPEN_HAS_WRITTEN | OPEN_HAS_REMOVED)))
+            continue;
+        describe(hearing, entry, &use);
+        tell_change(hearing, &use);
+    }
+}
+
+static bool is_in_search_path(const struct hearing *hearing, const char *environment)
+{
+    char list[4 * PATH_BYTES], wanted[PATH_BYTES];
+    str_format(list, sizeof(list), ":%s:", surroundings_variable(&hearing->around, "PATH="));
+    return strstr(list, path_format(wanted, ":%s/bin:", environment)) != nullptr;
+}
+
+/* A host whose profile or setup= has chosen its software keeps it. */
+static void tell_packages(struct hearing *hearing)
+{
+    const struct brief *brief = &hearing->witness->brief;
+    const char *profile = environment_value((const char *const *)environ,
+                                            ENVIRONMENT_PROFILE_NAMES "=");
+    char version[PACKAGE_WORD_BYTES], there[PATH_BYTES], top[PATH_BYTES], detail[PATH_BYTES];
+    if (brief->keeps_own_packages || brief->door == DOOR_CALLS || profile)
+        return;
+    if (hearing->around.scene->command)
+        packages_scan_imports(hearing->around.scene->command, &hearing->witness->imports.modules);
+    for (const struct loaded_package *package;
+         (package = imports_take(&hearing->witness->imports));) {
+        if (per_host_matches(&brief->per_host, package->module) ||
+            !packages_find_version(package->site, package->module, version))
+            continue;
+        location_find(&hearing->around, package->site, true, there);
+        const bool is_apart = ownership_find_environment(&hearing->environments, package->site,
+                                                         top) != ENVIRONMENT_NONE &&
+                              !is_in_search_path(hearing, top);
+        fact_write(&(struct fact){.kind = FACT_PACKAGE,
+                                  .flags = is_apart ? FACT_IS_APART : 0,
+                                  .path = there,
+                                  .detail = path_format(detail, "%s %s", package->module, version)},
+                   hearing->evidence);
+    }
+}
+
+static void tell_gap(const struct hearing *hearing, uint32_t gap)
+{
+    struct strbuf cause = {0};
+    watch_explain_gap(gap, hearing->record->gap_program, &cause);
+    fact_write(&(struct fact){.kind = FACT_GAP,
+                              .flags = gap == OPEN_GAP_SETUID || gap == OPEN_GAP_TOO_MANY
+                                           ? FACT_IS_OF_PROGRAM
+                                           : 0,
+                              .path = "/",
+                              .detail = cause.text},
+               hearing->evidence);
+    strbuf_fini(&cause);
+}
+
+static struct cursor *cursor_of(struct witness *witness, const struct open_record *record)
+{
+    const struct open_entry *first = open_record_next(record, nullptr);
+    const uint64_t stamp = hash_number(hash_number(HASH_BEGIN, record->turn),
+                                       first ? first->moments[OPEN_FIRST_USE].time_us : 0);
+    struct cursor *cursor = entry_make(&witness->cursors, (uintptr_t)record, sizeof(*cursor));
+    if (cursor->stamp != stamp)
+        *cursor = (struct cursor){.stamp = stamp};
+    return cursor;
+}
+
+void witness_testify(struct witness *witness, const struct scene *scene,
+                     const struct open_record *record, bool has_ended, struct strbuf *evidence)
+{
+    if (!record || !watch_is_supported())
+        return;
+    struct cursor *cursor = cursor_of(witness, record);
+    const uint32_t count = record->change_count, gap = record->gap;
+    struct hearing hearing = {.witness = witness,
+                              .record = record,
+                              .now_us = clock_wall_us(),
+                              .has_ended = has_ended,
+                              .evidence = evidence};
+    surroundings_init(&hearing.around, &witness->brief, scene, witness->real_home);
+    if (gap != OPEN_GAP_NONE && !cursor->has_told_gap)
+        tell_gap(&hearing, gap);
+    cursor->has_told_gap = gap != OPEN_GAP_NONE;
+    const uint32_t since = has_ended ? cursor->at_end : cursor->at_last;
+    if (count != since) {
+        hear_uses(&hearing, since);
+        tell_packages(&hearing);
+        if (has_ended)
+            hear_changes(&hearing, since);
+    }
+    cursor->at_last = count;
+    if (has_ended)
+        cursor->at_end = count;
+    map_fini(&hearing.environments);
+    surroundings_fini(&hearing.around);
+}

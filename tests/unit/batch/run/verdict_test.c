@@ -1,0 +1,251 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Plays the uses of a job on a record, and judges them. Her home is "ann", the host's is "bob", and
+ * her directory is ann/project. */
+#include "run/verdict/judge.h"
+
+#include "base/each.h"
+#include "base/mem.h"
+#include "os/clock.h"
+#include "run/util/tree.h"
+#include "run/verdict/packages.h"
+#include "run/verdict/witness.h"
+#include "run/watch/watch.h"
+#include "system/file.h"
+#include "tap.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+struct story {
+    const char *what;
+    /* Files between blanks, as NAME or NAME=TEXT, and directories, as NAME/. Those in "copy" are in
+     * the host's copy, and those in "old" in its own project. */
+    const char *files;
+    /* Each is a letter and a path: reads, looks, lists (d), writes, makes a directory, removes (x).
+     * A path that begins with ~ is in the host's home, and one with ^ beside the copy. */
+    const char *uses;
+    const char *message; /* a part of it; nullptr = the verdict is good */
+    const char *per_host;
+    bool is_bare, is_fatal;
+};
+
+#define NUMPY(home, version)                                                                       \
+    home "/env/pyvenv.cfg " home "/env/site-packages/numpy/__init__.py " home                      \
+         "/env/site-packages/numpy-" version ".dist-info/ "
+#define LOADS_NUMPY "rjob.py r~/env/site-packages/numpy/__init__.py"
+
+static const struct story stories[] = {
+    {.what = "an equal file", "ann/k=1 bob/k=1", "r~/k"},
+    {.what = "an old file", "ann/d/k=1 bob/d/k=2", "r~/d/k", "~/d/k on north, which differs"},
+    {.what = "one that is waived", "ann/d/k=1 bob/d/k=2", "r~/d/k", .per_host = "~/d"},
+    {.what = "one of another size, by its status", "ann/k=1 bob/k=22", "l~/k", "differs"},
+    {.what = "a file that only the host has", "bob/k=2", "r~/k"},
+    {.what = "a miss", "ann/.Rprofile", "r~/.Rprofile", "--read-only ~/.Rprofile"},
+    {.what = "a miss at home too", "", "r~/k r^k rk"},
+    {.what = "a miss beside the copy",
+     "ann/settings.sh",
+     "l^settings.sh",
+     "--read-only ../settings.sh"},
+    {.what = "the host's own",
+     "ann/.bashrc ann/.cache/k ann/R/k ann/c/conda-meta/ ann/c/k",
+     "r~/.bashrc r~/.cache/k r~/R/k r~/c/k"},
+    {.what = "settings", "ann/.config/tool/k", "r~/.config/tool/k", "lacks"},
+    {.what = "settings that it writes", "ann/.config/tool/ bob/.config/tool/", "w~/.config/tool/k"},
+    {.what = "a secret", "ann/.netrc", "r~/.netrc", "sends no secret"},
+    {.what = "the host's own secret", "ann/.netrc=1 bob/.netrc=2", "r~/.netrc"},
+    {.what = "a listing", "ann/d/a ann/d/b bob/d/a", "d~/d", "lacks your b"},
+    {.what = "a longer listing", "ann/d/a bob/d/a bob/d/b", "d~/d", "has b"},
+    {.what = "hidden names in it", "ann/d/a ann/d/.b bob/d/a bob/d/.c", "d~/d"},
+    {.what = "a result in her directory",
+     "ann/out/ bob/out/",
+     "w~/out/k",
+     "--return ~/out/k",
+     .is_fatal = true},
+    {.what = "one in a new directory", "", "m~/out w~/out/k", "where it stays", .is_fatal = true},
+    {.what = "one in the host's own", "bob/scratch/", "m~/scratch/1 w~/scratch/1/k"},
+    {.what = "a scratch file", "", "m~/out w~/out/k x~/out/k"},
+    {.what = "a removal", "ann/k bob/k", "x~/k", "still there", .is_fatal = true},
+    {.what = "Git", "ann/project/.git/HEAD", "l.git", "the line !.git"},
+    {.what = "Git, waived", "ann/project/.git/HEAD ann/project/.pvmignore=.git", "l.git"},
+    {.what = "a secret in the directory", "ann/project/.env", "r.env", "the line !.env"},
+    {.what = "the active venv",
+     "ann/project/.venv/pyvenv.cfg ann/project/.venv/bin/python3",
+     "l.venv/bin/awk l.venv/bin/python3",
+     ".venv/bin/python3"},
+    {.what = "another venv",
+     "ann/project/v/pyvenv.cfg ann/project/v/bin/python3",
+     "lv/bin/python3"},
+    {.what = "a file that was not sent", "ann/project/k", "rk", "--copy-folder", .is_bare = true},
+    {.what = "a listing of such files",
+     "ann/project/k",
+     "d.",
+     "whose k was not sent",
+     .is_bare = true},
+    {.what = "results beside them", "ann/project/out/k", "lout mout wout/k", .is_bare = true},
+    {.what = "the host's old project", "old/data", "rdata", "--workdir ."},
+    {.what = "an old result in it", "old/out", "lout wout"},
+    {.what = "another version of a package",
+     NUMPY("ann", "2.1.0") NUMPY("bob", "2.10.0") "copy/job.py=import\tos,numpy.fft",
+     LOADS_NUMPY,
+     "numpy 2.10.0 on north, but you have 2.1.0"},
+    {.what = "another patch of it",
+     NUMPY("ann", "2.1.0") NUMPY("bob", "2.1.3") "copy/job.py=import\tnumpy",
+     LOADS_NUMPY},
+    {.what = "a dependency",
+     NUMPY("ann", "2.1.0") NUMPY("bob", "1.0") "copy/job.py=import\tscipy",
+     LOADS_NUMPY}};
+
+static char top[PATH_BYTES], beside[PATH_BYTES], copy[PATH_BYTES];
+
+static void make_file(char *word)
+{
+    char path[PATH_BYTES], *text = word + strcspn(word, "=");
+    if (*text)
+        *text++ = '\0';
+    if (str_has_prefix(word, "copy/"))
+        path_format(path, "%s/%s", copy, word + strlen("copy/"));
+    else
+        path_format(path, "%s/%s", top, word);
+    make_parents(path);
+    if (path[strlen(path) - 1] != '/')
+        file_replace(path, text, strlen(text), 0);
+}
+
+static void play(struct open_record *record, const char *use)
+{
+    char name[PATH_BYTES], path[PATH_BYTES], listed[PATH_BYTES];
+    struct stat status = {0};
+    if (use[1] == '~')
+        path_format(name, "%s/bob%s", top, use + 2);
+    else
+        path_format(name, "%s%s", use[1] == '^' ? beside : "", use + (use[1] == '^' ? 2 : 1));
+    path_format(path, "%s/%s", *name == '/' ? "" : copy, name);
+    const bool exists = stat(path, &status) == 0;
+    path_format(listed, "%s%s", name, *use == 'd' && *name == '/' ? "/." : "");
+    struct open_entry *entry = open_record_find(record, OPEN_RECORD_BYTES_MIN, listed,
+                                                strlen(listed));
+    open_entry_begin(
+        entry, (exists ? OPEN_EXISTED : 0) | (S_ISDIR(status.st_mode) ? OPEN_WAS_DIRECTORY : 0),
+        (struct open_file_state){.size_bytes = (uint64_t)status.st_size});
+    static const char letters[] = "rldwmx";
+    static const enum open_event events[] = {OPEN_READS,   OPEN_LOOKS,           OPEN_LISTS,
+                                             OPEN_CREATES, OPEN_MAKES_DIRECTORY, OPEN_REMOVES};
+    const bool misses = !exists && strchr("rl", *use);
+    open_entry_note(record, entry, misses ? OPEN_MISSES : events[strchr(letters, *use) - letters],
+                    clock_wall_us());
+    if (*use == 'w')
+        file_replace(path, "result", strlen("result"), 0);
+    else if (*use == 'm')
+        mkdir(path, 0777);
+    else if (*use == 'x')
+        unlink(path);
+}
+
+static void set_stage(const struct story *story)
+{
+    char words[PATH_BYTES], *rest;
+    file_remove_tree(top);
+    tree_make(copy);
+    path_format(words, "ann/project/ bob/ %s", story->files);
+    for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(nullptr, " ", &rest))
+        make_file(word);
+}
+
+static void gather(const struct story *story, const struct judge *judge, struct strbuf *evidence)
+{
+    char words[PATH_BYTES], home[PATH_BYTES], old[PATH_BYTES], *rest;
+    const char *const environment[] = {path_format(home, "HOME=%s/bob", top), nullptr};
+    const struct scene scene = {.kind = story->is_bare ? SCENE_BARE : SCENE_COPY,
+                                .directory = copy,
+                                .own_project = path_format(old, "%s/old", top),
+                                .environment = environment};
+    struct open_record *record = allocate(1, OPEN_RECORD_BYTES_MIN);
+    struct witness *witness = witness_open(text_reader(judge_brief(judge)));
+    open_record_init(record, 0, 0);
+    str_copy(record->directory, sizeof(record->directory), copy);
+    str_copy(words, sizeof(words), story->uses);
+    for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(nullptr, " ", &rest)) {
+        play(record, word);
+        witness_testify(witness, &scene, record, false, evidence);
+    }
+    witness_testify(witness, &scene, record, true, evidence);
+    const size_t length = evidence->length;
+    witness_testify(witness, &scene, record, true, evidence);
+    CHECK(evidence->length == length);
+    witness_close(witness);
+    mem_free(record);
+}
+
+static bool is_expected(const struct story *story, const struct findings *findings)
+{
+    if (!story->message)
+        return findings->messages.length == 0;
+    return findings->has_other == story->is_fatal && findings->has_bad_read != story->is_fatal &&
+           words_count(&findings->messages) == 1 && strstr(findings->messages.text, story->message);
+}
+
+static void tell(const struct story *story)
+{
+    char directory[PATH_BYTES];
+    struct strbuf evidence = {0}, per_host = {0};
+    struct findings direct = {0}, detached = {0};
+    set_stage(story);
+    if (story->per_host)
+        words_add(&per_host, story->per_host);
+    struct judge *judge = judge_open(
+        &(struct judge_plan){.directory = path_format(directory, "%s/ann/project", top),
+                             .per_host = &per_host,
+                             .is_detached = true});
+    gather(story, judge, &evidence);
+    judge_evidence(judge, "north", text_reader(&evidence), &direct);
+
+    struct judge *away = judge_open_away(text_reader(judge_brief(judge)), false);
+    struct judge *later = judge_open_away(text_reader(judge_brief(judge)), true);
+    judge_evidence(away, "north", text_reader(&evidence), &detached);
+    judge_evidence(later, "north", text_reader(&detached.deferred), &detached);
+    if (!OK(is_expected(story, &direct) && is_expected(story, &detached), story->what))
+        printf("# %s\n# %s\n", strbuf_text(&direct.messages), strbuf_text(&detached.messages));
+    judge_close(judge);
+    judge_close(away);
+    judge_close(later);
+    findings_fini(&direct);
+    findings_fini(&detached);
+    strbuf_fini(&evidence);
+    strbuf_fini(&per_host);
+}
+
+static void test_imports(void)
+{
+    static const char *const imported[] = {"a", "b", "c", "d", "e", "f"};
+    struct map modules = {0};
+    packages_scan_imports("import a.x as y, b\r\n  from c.x import z\ntry: import d\n"
+                          "python3 -c 'import e;import f'\nfrom . import g\n# we import h\n"
+                          "important = 1\nfrom i to j\n",
+                          &modules);
+    bool has_all = modules.count == ARRAY_LEN(imported);
+    ARRAY_EACH(name, imported, ARRAY_LEN(imported))
+        has_all &= map_get_flags(&modules, path_key(*name)) != 0;
+    OK(has_all, "imports are found in code and in commands");
+    map_fini(&modules);
+}
+
+int main(void)
+{
+    char path[PATH_BYTES];
+    if (!mkdtemp(path_format(path, "%s/verdict.XXXXXX", temporary_folder())) ||
+        !realpath(path, top))
+        return 1;
+    setenv("HOME", path_format(path, "%s/ann", top), 1);
+    setenv("VIRTUAL_ENV", path_format(path, "%s/ann/project/.venv", top), 1);
+    path_format(beside, "%s/bob/pvm-work/slot0%s/ann/", top, top);
+    path_format(copy, "%sproject", beside);
+    ARRAY_EACH(story, stories, ARRAY_LEN(stories)) {
+        if (watch_is_supported())
+            tell(story);
+        else
+            SKIP(story->what, "this system has no recorder");
+    }
+    test_imports();
+    file_remove_tree(top);
+    return tap_done();
+}
