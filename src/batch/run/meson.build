@@ -46,7 +46,7 @@ if have_os
     'files/renewal.c', 'files/snapshot.c',
     'files/baseline.c', 'files/folder_copy.c',
     'files/in_place.c', 'files/stale.c',
-    'files/carry_over.c',
+    'files/carry_over.c', 'files/uses.c',
     'files/bare_copy.c', 'files/named_files.c', 'files/named_code.c', 'files/slurm_script.c',
     'files/rollback.c', 'files/scratch.c', 'files/sender.c',
     'files/kept_links.c', 'files/read_only.c', 'files/read_only_advice.c', 'files/tree_place.c',

@@ -170,6 +170,7 @@ static void send_from_tree(struct collection *collection, const char *path,
 static void note_sent(const struct known *known, struct file_note *note)
 {
     note->sent_mtime_ns = known ? known->mtime_ns : 0;
+    note->sent_bytes = known ? known->size_bytes : 0;
     note->sent_mode = known && known->is_folder ? known->mode : 0;
 }
 
@@ -178,19 +179,22 @@ static void note_sent(const struct known *known, struct file_note *note)
 static struct file_note note_for(const struct origin *origin, const char *path, const char *below,
                                  const struct stat *status)
 {
-    const struct collection *collection = origin->collection;
+    struct collection *collection = origin->collection;
     struct file_note note = {.role = *below ? FILE_MATCHED : origin->role};
     note.is_common = origin->is_common && note.role == FILE_NAMED;
     note.is_in_place = origin->is_in_place;
     if (!origin->place) {
         note.source = path_key(path);
         note.sent_mtime_ns = scratch_lent_mtime_ns(collection->scratch, path);
+        note.uses = note.is_in_place ? 0 : uses_of_outside_file(&collection->uses, path, status);
         return note;
     }
     const struct known *known = map_get(&collection_tree(collection)->known,
                                         hash_text(path_key(origin->place), below));
     note_sent(known, &note);
     note.role = baseline_is_unchanged(known, path, status) ? FILE_UNCHANGED : FILE_NAMED;
+    if (note.role == FILE_NAMED)
+        note.uses = uses_of_file(&collection->uses, path, status, known);
     return note;
 }
 
@@ -457,7 +461,9 @@ static void add_written(struct collection *collection, const char *below)
         return;
     if (S_ISREG(status.st_mode) && !(status.st_mode & S_IRUSR))
         chmod(path, status.st_mode | S_IRUSR);
-    note_sent(baseline_find(collection_tree(collection), below), &note);
+    const struct known *known = baseline_find(collection_tree(collection), below);
+    note_sent(known, &note);
+    note.uses = uses_of_file(&collection->uses, path, &status, known);
     if (!note.sent_mtime_ns && S_ISREG(status.st_mode) && lies_in_partial(collection, below))
         note.sent_mtime_ns = SENT_WITHHELD;
     /* An admitted file becomes part of the baseline, which then lacks its earlier mode. */
@@ -504,6 +510,7 @@ static void add_removed(struct collection *collection)
     for (char **name = names; *name && collection->slot_tree; name++) {
         const struct known *known = baseline_find(tree, *name);
         struct file_note note = {.role = FILE_REMOVED, .sent_mtime_ns = known->mtime_ns};
+        note.uses = uses_of_removed(&collection->uses, tree, known);
         if (find_link(collection, *name, &rest))
             text_addf(&note.linked, "%s", annex_users_path(*name));
         sender_add_file(&collection->sender, "", &(struct stat){.st_mode = S_IFDIR}, 0,
@@ -543,6 +550,9 @@ void collection_gather(struct collection *collection, struct strbuf *error)
 {
     const struct baseline *tree = collection_tree(collection);
     struct strbuf failure = {0};
+    collection->uses.record = collection->record;
+    if (tree->top.length == 0 && collection->folder.length == 0 && collection->setup->shares_folder)
+        uses_send_in_place(&collection->uses, &collection->sender);
     WORDS_EACH(word, &collection->setup->returns)
         gather_word(collection, word, error);
     if (tree->top.length == 0)
@@ -692,6 +702,7 @@ void collection_fini(struct collection *collection)
     strbuf_fini(&collection->results);
     strbuf_fini(&collection->untouched);
     map_fini(&collection->old);
+    uses_fini(&collection->uses);
     map_free_values(&collection->first_names);
     map_fini(&collection->returned);
     sender_fini(&collection->sender);

@@ -14,6 +14,7 @@
 #include "base/map.h"
 #include "run/files/folder_copy.h"
 #include "run/files/sender.h"
+#include "run/files/uses.h"
 
 struct collection {
     const struct setup *setup;
@@ -30,6 +31,8 @@ struct collection {
     struct strbuf dropped;   /* a new file that does not go back */
     struct map old;          /* without a tree: versions of the files of --return before the job */
     struct strbuf untouched; /* one of these that stands for the job's result */
+    const struct open_record *record; /* set it before collection_gather(); NULL = unwatched */
+    struct uses uses;
     /* May be NULL. Sees each changed entry of the tree, and returns false to hold it back. */
     bool (*admits)(void *context, const char *path, const struct stat *status,
                    struct file_note *note);

@@ -501,7 +501,11 @@ void placement_remove(struct unpacking *unpacking)
         cause = unlink(removal.path) < 0 ? strerror(errno) : NULL;
     else if (move_ours(unpacking, &removal) < 0 && !S_ISDIR(ours.st_mode))
         cause = errno == EBUSY ? sidelines[TELL_OPEN].cause : strerror(errno);
-    if (cause)
+    if (cause && note->uses && !has_changed)
+        text_addf(unpacking->to->conflicts,
+                  "%s removed %s on %s, but it cannot be removed here: %s; remove it yourself%c",
+                  author_of(unpacking), note->name.text, unpacking->job->host, cause, 0);
+    else if (cause)
         warn_of_file(unpacking, &news.removal_count, ", but it stays: %s", cause);
 }
 

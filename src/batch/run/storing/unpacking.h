@@ -71,7 +71,8 @@ struct unpacking {
     const struct options *options;
     uint64_t number; /* of the job */
     bool has_succeeded;
-    bool has_conflict; /* by run/storing/writers_rule.h */
+    bool has_conflict;                           /* by run/storing/writers_rule.h */
+    struct strbuf missed_marker, extended_again; /* names for writers_end() */
     struct failed_files failed;
     struct map folder_modes; /* run/storing/folder_modes.h */
     struct strbuf links;     /* word list: each file with a hard link, and its other name */

@@ -22,7 +22,7 @@ struct file_writers {
     uint64_t job, earlier_job; /* the last two that have done more than overwrite it */
     /* The version that has come back last. */
     uint64_t returned_job, returned_us; /* since 1970 */
-    struct digest digest;               /* unknown unless jobs may run in the directory itself */
+    struct digest digest;               /* unknown if the job has only appended or overwritten */
     bool is_beside;
     uint64_t generation; /* advances when an append has to create the file */
 };

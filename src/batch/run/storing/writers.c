@@ -12,9 +12,20 @@
 #include <inttypes.h>
 #include <string.h>
 
+/* Sets of job_key(), for the files of attempts that have failed in this process. */
+static struct {
+    struct map dropped;  /* empty ones, which the next attempt has not got */
+    struct map extended; /* by an append, or after a read */
+} attempts;
+
 static const char *name_of(const struct unpacking *unpacking)
 {
     return unpacking->receiver.note.name.text;
+}
+
+static uint64_t job_key(const struct unpacking *unpacking)
+{
+    return hash_number(path_key(name_of(unpacking)), unpacking->number);
 }
 
 /* All attempts that succeed have one key, because only one of them may count. */
@@ -22,8 +33,7 @@ uint64_t writers_change_key(const struct unpacking *unpacking)
 {
     const struct job *job = unpacking->job;
     const struct strbuf *values = &job->binding.values;
-    const uint64_t key = hash_number(path_key(name_of(unpacking)), unpacking->number);
-    return hash_number(hash_bytes(key, strbuf_text(values), values->length),
+    return hash_number(hash_bytes(job_key(unpacking), strbuf_text(values), values->length),
                        unpacking->has_succeeded ? 0 : job->result.start_us);
 }
 
@@ -64,6 +74,8 @@ struct writers_facts writers_gather(const struct unpacking *unpacking,
 {
     const struct file_note *note = &unpacking->receiver.note;
     const bool is_absent = placement->ours == OURS_ABSENT;
+    if (placement->is_leftover)
+        set_add(&attempts.dropped, job_key(unpacking));
     if (note->uses == 0 || placement->is_leftover)
         return (struct writers_facts){};
     struct writers_facts facts = gather_common(unpacking, placement->ours);
@@ -72,6 +84,8 @@ struct writers_facts writers_gather(const struct unpacking *unpacking,
                      (is_absent || S_ISREG(unpacking->ours.st_mode));
     facts.extends = facts.ours == OURS_OLDER && file_receiver_extends(&unpacking->receiver);
     facts.is_misfit = placement->is_misfit;
+    facts.is_blocked = facts.ours >= OURS_STORED &&
+                       (placement->is_withheld || !S_ISREG(unpacking->ours.st_mode));
     /* Two writes within one tick of the clock leave the same time. And a file that looks like a
      * torn copy of theirs may hold another job's lines. */
     if ((facts.ours == OURS_AS_SENT && facts.writer.had_file && !note->source &&
@@ -142,6 +156,40 @@ static void report_conflict(struct unpacking *unpacking, uint64_t rival, enum ou
     text_add(text, "", 1);
 }
 
+/* ---- repeated steps ---- */
+
+static void note_step(struct unpacking *unpacking, uint64_t size_bytes)
+{
+    const unsigned uses = unpacking->receiver.note.uses;
+    if (size_bytes == 0 && uses & USE_MISSES &&
+        map_get_flags(&attempts.dropped, job_key(unpacking)))
+        text_fail(&unpacking->missed_marker, "%s", name_of(unpacking));
+    if (size_bytes == 0 || !(uses & (USE_APPENDS | USE_READS)))
+        return;
+    if (map_get_flags(&attempts.extended, job_key(unpacking)))
+        text_fail(&unpacking->extended_again, "%s", name_of(unpacking));
+    if (!unpacking->has_succeeded)
+        set_add(&attempts.extended, job_key(unpacking));
+}
+
+/* A step that is repeated does harm only if it adds to what its first run has left. */
+void writers_end(struct unpacking *unpacking)
+{
+    const struct strbuf *per_host = unpacking->to->per_host;
+    const char *marker = unpacking->missed_marker.text, *name = unpacking->extended_again.text;
+    if (marker && name && !(per_host && per_host_matches(per_host, name))) {
+        unpacking->has_conflict = true;
+        text_addf(unpacking->to->conflicts,
+                  "job %" PRIu64
+                  " was repeated on %s without its empty file %s, and has changed %s "
+                  "again, perhaps by the same step. Write a line into a file that marks a finished "
+                  "step%c",
+                  unpacking->number, unpacking->job->host, marker, name, 0);
+    }
+    strbuf_fini(&unpacking->missed_marker);
+    strbuf_fini(&unpacking->extended_again);
+}
+
 /* ---- the log ---- */
 
 static void add_writer(struct file_writers *writers, uint64_t job)
@@ -182,6 +230,8 @@ void writers_note(struct unpacking *unpacking, const struct writers_facts *facts
 {
     if (facts->writer.uses == 0 || facts->is_settled)
         return;
+    if (unpacking->receiver.note.role != FILE_REMOVED)
+        note_step(unpacking, (uint64_t)unpacking->theirs.st_size);
     if (verdict == WRITERS_CONFLICT) {
         report_conflict(unpacking, rival_of(unpacking), facts->ours);
         return;
@@ -214,8 +264,11 @@ void writers_judge_in_place(struct unpacking *unpacking)
     facts.has_overlap = writers.returned_job && writers.returned_job != unpacking->number &&
                         writers.returned_us >=
                             (job->assigned_us ? job->assigned_us : job->result.start_us);
-    facts.is_equal = facts.has_overlap && digest_is_known(writers.digest) &&
-                     stat(name, &status) == 0 && file_has_digest(name, &status, writers.digest);
+    if (stat(name, &status) == 0) {
+        note_step(unpacking, (uint64_t)status.st_size);
+        facts.is_equal = facts.has_overlap && digest_is_known(writers.digest) &&
+                         file_has_digest(name, &status, writers.digest);
+    }
     if (!common.is_waived && writers_in_place_conflicts(&facts)) {
         report_conflict(unpacking, writers.returned_job, OURS_UNKNOWN);
         return;

@@ -90,6 +90,8 @@ static bool conflicts(const struct writers_facts *facts)
         return true;
     if (writers_knows_ours(facts))
         return false;
+    if (facts->is_blocked)
+        return true;
     if (writer_kind_of(facts->writer) != WRITER_OVERWRITES)
         return dependent_conflicts(facts);
     return facts->has_rival && facts->ours != OURS_ABSENT && facts->ours != OURS_EQUAL;

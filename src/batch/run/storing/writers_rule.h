@@ -37,6 +37,7 @@ struct writers_facts {
     bool extends;    /* theirs begins with all bytes of ours */
     bool can_join;   /* the job had a plain file to itself, and ours is plain or absent */
     bool is_misfit;  /* as in struct placement_facts */
+    bool is_blocked; /* ours is no plain file, or the job could not be sent it */
     bool is_waived;  /* by --per-host */
     bool is_settled; /* an earlier fetch has accepted this very change */
 };

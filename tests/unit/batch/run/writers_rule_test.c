@@ -92,6 +92,13 @@ static void test_all_facts(void)
     EQUAL(false_join_count, 0, "only appends are joined");
 }
 
+static void test_blocked_name(void)
+{
+    const struct writers_facts facts = {
+        .writer = writer_with(OVERWRITE, ABSENT), .ours = OURS_UNKNOWN, .is_blocked = true};
+    EQUAL(writers_decide(&facts), WRITERS_CONFLICT, "a result that cannot get its name");
+}
+
 static void test_removals(void)
 {
     struct writers_facts facts = {.writer = writer_with(OVERWRITE, FILLED), .ours = OURS_ABSENT};
@@ -121,6 +128,7 @@ int main(void)
 {
     TEST(test_returned_files);
     TEST(test_all_facts);
+    TEST(test_blocked_name);
     TEST(test_removals);
     TEST(test_jobs_in_place);
     return tap_done();

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* A file that has changed without an entry, as by a spawned task, counts as changed in place. */
+#include "run/files/uses.h"
+
+#include "base/hash.h"
+#include "base/program.h"
+#include "os/file_digest.h"
+#include "run/storing/writers_rule.h"
+#include "system/file.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum { TICK_US = 20 * US_PER_MS }; /* the times of files lag behind the clock */
+
+/* ---- entries ---- */
+
+static const struct open_entry *entry_at(const struct open_record *record, const char *path)
+{
+    const size_t length = strlen(record->directory);
+    const bool is_inside = path_lies_in(path, record->directory) && path[length];
+    return open_record_lookup(record, path + (is_inside ? length + 1 : 0));
+}
+
+static const struct open_entry *entry_of(const struct open_record *record, const char *path)
+{
+    char real[PATH_BYTES];
+    const struct open_entry *entry = realpath(path, real) ? entry_at(record, real) : nullptr;
+    return entry ? entry : entry_at(record, path);
+}
+
+static const char *path_of(const struct open_record *record, const struct open_entry *entry,
+                           char path[PATH_BYTES])
+{
+    const char *name = open_entry_name(record, entry);
+    return *name == '/' ? name : path_format(path, "%s/%s", record->directory, name);
+}
+
+/* ---- copies ---- */
+
+static uint64_t source_key(uint64_t size_bytes, const char *name)
+{
+    return hash_text(hash_number(HASH_BEGIN, size_bytes), program_last_name(name));
+}
+
+static void list_sources(struct uses *uses)
+{
+    const struct open_entry *entry = nullptr;
+    while (!uses->has_sources && (entry = open_record_next(uses->record, entry))) {
+        const uint64_t size_bytes = entry->first.size_bytes;
+        const char *name = open_entry_name(uses->record, entry);
+        if (!(entry->flags & OPEN_EXISTED) || !(entry->flags & OPEN_HAS_READ_FIRST))
+            continue;
+        need_memory(map_put(&uses->sources, source_key(size_bytes, name), (void *)entry) == 0 &&
+                    (size_bytes == 0 ||
+                     map_put(&uses->sources, source_key(size_bytes, ""), (void *)entry) == 0));
+    }
+    uses->has_sources = true;
+}
+
+static bool equals_source(const struct uses *uses, const char *name, const char *path,
+                          const struct stat *status)
+{
+    const struct open_entry *entry = map_get(&uses->sources,
+                                             source_key((uint64_t)status->st_size, name));
+    char buffer[PATH_BYTES];
+    struct stat found;
+    const char *source = entry ? path_of(uses->record, entry, buffer) : nullptr;
+    return source && stat(source, &found) == 0 && S_ISREG(found.st_mode) &&
+           file_has_digest(source, &found, file_digest(path, status));
+}
+
+/* cp, tar and gunzip create their files with O_EXCL, but not as locks. Such a file has been given
+ * an earlier time, or equals one that the job has read. */
+static bool is_copy(struct uses *uses, const struct open_entry *entry, const char *path,
+                    const struct stat *status)
+{
+    if (entry->flags & OPEN_HAS_CHANGED_MODE &&
+        file_mtime_ns(status) / NS_PER_US + TICK_US < entry->moments[OPEN_FIRST_USE].time_us)
+        return true;
+    list_sources(uses);
+    return equals_source(uses, path, path, status) || equals_source(uses, "", path, status);
+}
+
+/* ---- sets of uses ---- */
+
+/* After `rm -f NAME`, no look for that name can have another answer. */
+static unsigned set_of_flags(uint32_t flags)
+{
+    static const struct {
+        uint32_t flags;
+        enum use_flag use;
+    } table[] = {{OPEN_HAS_APPENDED, USE_APPENDS},
+                 {OPEN_HAS_EMPTIED | OPEN_HAS_REPLACED | OPEN_HAS_REMOVED, USE_REPLACES},
+                 {OPEN_HAS_READ_OLD, USE_READS},
+                 {OPEN_HAS_MISSED, USE_MISSES},
+                 {OPEN_HAS_LOOKED_FIRST, USE_FINDS},
+                 {OPEN_HAS_EXCLUDED, USE_CLAIMS},
+                 {OPEN_HAS_LOCKED, USE_LOCKS}};
+    unsigned set = USE_CHANGES;
+    if (flags & OPEN_HAS_REMOVED_NOTHING && !(flags & OPEN_EXISTED))
+        return USE_CHANGES | USE_REPLACES;
+    for (size_t i = 0; i < ARRAY_LEN(table); i++)
+        if (flags & table[i].flags)
+            set |= table[i].use;
+    if (flags & OPEN_HAS_OVERWRITTEN && !(set & USE_REPLACES))
+        set &= ~(unsigned)USE_APPENDS;
+    return set;
+}
+
+/* The job has opened a missing file in a way that would have kept another job's contents. The
+ * record does not tell whether it has read that file before or after it emptied it. */
+static unsigned set_of_ensured(const struct open_entry *entry, unsigned set)
+{
+    const uint32_t flags = entry->flags;
+    if (!(flags & OPEN_HAS_FOUND_NOTHING) || flags & (OPEN_EXISTED | OPEN_HAS_REMOVED_NOTHING))
+        return 0;
+    if (flags & OPEN_HAS_READ)
+        return set & USE_REPLACES && !(set & USE_LOCKS) ? USE_MISSES : USE_READS;
+    const bool has_looked_early = flags & OPEN_HAS_LOOKED &&
+                                  entry->moments[OPEN_LAST_LOOK].tick <
+                                      entry->moments[OPEN_LAST_CHANGE].tick;
+    return has_looked_early ? USE_MISSES : 0;
+}
+
+/* An empty file that the job has only made sure of, as for flock(1), is the same in any order. */
+static unsigned narrow_to_empty(unsigned set)
+{
+    if (set & USE_CLAIMS)
+        return set;
+    if (set & USE_APPENDS && !(set & USE_REPLACES))
+        return USE_CHANGES | USE_APPENDS;
+    set &= USE_REPLACES | USE_MISSES;
+    return set ? set | USE_CHANGES : 0;
+}
+
+/* |entry| may be nullptr. */
+static unsigned set_of_entry(struct uses *uses, const struct open_entry *entry, const char *path,
+                             const struct stat *status, bool is_new)
+{
+    unsigned set = set_of_flags(entry ? entry->flags : 0);
+    if (entry)
+        set |= set_of_ensured(entry, set);
+    if (is_new && set & USE_CLAIMS && entry && is_copy(uses, entry, path, status))
+        set = (set & ~(unsigned)USE_CLAIMS) | USE_MISSES;
+    return is_new && status->st_size == 0 ? narrow_to_empty(set) : set;
+}
+
+unsigned uses_of_file(struct uses *uses, const char *path, const struct stat *status,
+                      const struct known *known)
+{
+    const bool is_new = !known || !S_ISREG(known->mode);
+    if (!uses->record || !S_ISREG(status->st_mode) ||
+        (!is_new && (uint64_t)status->st_size == known->size_bytes &&
+         file_has_digest(path, status, known->digest)))
+        return 0;
+    const unsigned set = set_of_entry(uses, entry_of(uses->record, path), path, status, is_new);
+    if (!is_new && set & USE_APPENDS && !(set & USE_REPLACES) && known->size_bytes > 0 &&
+        !file_begins_with(path, known->size_bytes, known->digest))
+        return set & ~(unsigned)USE_APPENDS;
+    return set;
+}
+
+/* Other jobs of the host may have written it, so only what this job has done counts. */
+unsigned uses_of_outside_file(struct uses *uses, const char *path, const struct stat *status)
+{
+    const struct open_entry *entry = uses->record ? entry_of(uses->record, path) : nullptr;
+    if (!entry || !(entry->flags & OPEN_HAS_WRITTEN) || !S_ISREG(status->st_mode))
+        return 0;
+    return set_of_entry(uses, entry, path, status, !(entry->flags & OPEN_EXISTED));
+}
+
+unsigned uses_of_removed(const struct uses *uses, const struct baseline *tree,
+                         const struct known *known)
+{
+    char top[PATH_BYTES], path[PATH_BYTES];
+    if (!uses->record || !S_ISREG(known->mode) || !realpath(tree->top.text, top))
+        return 0;
+    const struct open_entry *entry = entry_at(uses->record,
+                                              path_format(path, "%s%s", top, known->name));
+    return USE_CHANGES | USE_REPLACES | (entry && entry->flags & OPEN_HAS_READ_OLD ? USE_READS : 0);
+}
+
+static unsigned set_in_place(struct uses *uses, const struct open_entry *entry)
+{
+    const uint32_t flags = entry->flags;
+    char buffer[PATH_BYTES];
+    struct stat status;
+    if (!(flags & (OPEN_HAS_WRITTEN | OPEN_HAS_CREATED | OPEN_HAS_REMOVED)) ||
+        flags & OPEN_WAS_DIRECTORY)
+        return 0;
+    const char *path = path_of(uses->record, entry, buffer);
+    if (lstat(path, &status) < 0)
+        return flags & OPEN_EXISTED ? set_of_flags(flags) : 0;
+    return S_ISREG(status.st_mode)
+               ? set_of_entry(uses, entry, path, &status, !(flags & OPEN_EXISTED))
+               : 0;
+}
+
+void uses_send_in_place(struct uses *uses, struct sender *sender)
+{
+    const struct open_entry *entry = nullptr;
+    while (uses->record && (entry = open_record_next(uses->record, entry))) {
+        const char *name = open_entry_name(uses->record, entry);
+        struct file_note note = {.role = FILE_USED,
+                                 .uses = *name == '/' ? 0 : set_in_place(uses, entry)};
+        if (entry->flags & OPEN_EXISTED) {
+            note.sent_mtime_ns = entry->first.mtime_ns;
+            note.sent_bytes = entry->first.size_bytes;
+        }
+        if (writer_kind_of(writer_of_note(&note)) > WRITER_OVERWRITES)
+            sender_add_file(sender, "", &(struct stat){.st_mode = S_IFDIR}, 0, name, note);
+    }
+}
+
+void uses_fini(struct uses *uses)
+{
+    map_fini(&uses->sources);
+    uses->has_sources = false;
+}
