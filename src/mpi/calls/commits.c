@@ -102,6 +102,9 @@ static void check_commit(void)
         world_fail("MPI is finalised. Commit before MPI_Finalize.");
     if (!pthread_equal(pthread_self(), init_thread))
         world_fail("this thread has not initialised MPI. Commit in the thread that has.");
+    if (processes_count() > world.size)
+        world_fail("this rank has met the ranks of another run, which a checkpoint cannot hold. "
+                   "Start all ranks with one `pvm mpirun`.");
     check_requests();
     complete_windows();
     int64_t own = messages_balance(), all = 0;
@@ -146,7 +149,7 @@ void commits_open(void)
     static struct pvmi_ranks ranks = {
         .check_commit = check_commit, .note_listing = note_listing, .fail = fail_run};
     ranks.size = world.size;
-    ranks.is_launched = world.ranks[world.rank].tid != 0;
+    ranks.is_launched = port_tid(world.rank) != 0;
     if (!pvmi_team_of_ranks || !pvmi_team_of_ranks(&ranks))
         return;
     init_thread = pthread_self();

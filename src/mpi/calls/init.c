@@ -23,6 +23,7 @@ int api_init_thread(int *argc, char ***argv, int required, int *provided)
     if (required < MPI_THREAD_SINGLE || required > MPI_THREAD_MULTIPLE)
         return FAIL(MPI_ERR_ARG, "there is no thread level %d", required);
     launcher_join(&world);
+    processes_open();
     port_open();
     messages_open();
     comms_open();

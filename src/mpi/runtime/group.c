@@ -41,18 +41,24 @@ void group_release(struct group *group)
     mem_free(group);
 }
 
+static void list_ranks(struct group *group)
+{
+    for (int rank = 0; rank < group->size; rank++)
+        group->limit = MAX_OF(group->limit, group->members[rank] + 1);
+    group->ranks = world_alloc((size_t)group->limit * sizeof(*group->ranks));
+    for (int process = 0; process < group->limit; process++)
+        group->ranks[process] = MPI_UNDEFINED;
+    for (int rank = 0; rank < group->size; rank++)
+        group->ranks[group->members[rank]] = rank;
+}
+
 int group_rank_of(struct group *group, int process)
 {
     if (process < group->size && group->members[process] == process)
         return process;
-    if (!group->ranks) {
-        group->ranks = world_alloc((size_t)world.size * sizeof(*group->ranks));
-        for (int i = 0; i < world.size; i++)
-            group->ranks[i] = MPI_UNDEFINED;
-        for (int rank = 0; rank < group->size; rank++)
-            group->ranks[group->members[rank]] = rank;
-    }
-    return group->ranks[process];
+    if (!group->ranks)
+        list_ranks(group);
+    return process < group->limit ? group->ranks[process] : MPI_UNDEFINED;
 }
 
 int group_compare(struct group *a, const struct group *b)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A group is an immutable list of processes, which are named by their ranks in MPI_COMM_WORLD. */
+/* A group is an immutable list of processes, by their numbers in runtime/processes.h. */
 #ifndef RUNTIME_GROUP_H
 #define RUNTIME_GROUP_H
 
@@ -11,6 +11,7 @@ struct group {
     int rank; /* of this process, or MPI_UNDEFINED */
     int *members;
     int *ranks; /* by process, once group_rank_of() has needed them */
+    int limit;  /* of that array; no member has such a number */
 };
 
 extern struct group group_empty;

@@ -24,6 +24,9 @@ enum packet_kind {
     PACKET_ORDER   /* runtime/order.h */
 };
 
+/* All kinds are taken, so a greeting passes as a reply with another tag. */
+static_assert(PORT_GREETING == LABEL_KINDS + PACKET_REPLY);
+
 enum {
     DATA_BYTES = 256 * 1024,
     GRANT_BYTES = 8 * DATA_BYTES,
@@ -55,7 +58,9 @@ struct message message_no_proc = {.object = OBJECT_STATIC(message_no_proc, OBJEC
 
 static struct match_queue posted = MATCH_QUEUE_INIT(posted, true);
 static struct match_queue unexpected = MATCH_QUEUE_INIT(unexpected, false);
-static struct peer *peers;
+static struct peer **peers; /* by process */
+static size_t peer_count, peer_capacity;
+static size_t offers_abroad;
 static struct offer own_proof;
 static void (*take_reply)(struct packet *reply);
 static char packed[DATA_BYTES];
@@ -63,16 +68,52 @@ static char packed[DATA_BYTES];
  * and its offers less those that it has accepted. */
 static int64_t settled;
 
+static void add_peer(void)
+{
+    struct peer *peer = world_calloc(1, sizeof(*peer));
+    list_init(&peer->granting);
+    list_init(&peer->waiting);
+    if (MEM_GROW(&peers, &peer_capacity, peer_count + 1) < 0)
+        world_fail_for_memory();
+    order_add((int)peer_count);
+    peers[peer_count++] = peer;
+}
+
 void messages_open(void)
 {
-    peers = world_calloc((size_t)world.size, sizeof(*peers));
-    for (int process = 0; process < world.size; process++) {
-        list_init(&peers[process].granting);
-        list_init(&peers[process].waiting);
-    }
+    for (int process = 0; process < world.size; process++)
+        add_peer();
     order_open(PACKET_ORDER);
     own_proof = (struct offer){
         .proof_address = &own_proof.proof, .proof = rand_u64(), .pid = getpid()};
+}
+
+int messages_meet(const struct process_name *name)
+{
+    const int process = processes_add(name);
+    if ((size_t)process == peer_count) {
+        add_peer();
+        world.is_alone = false;
+    }
+    return process;
+}
+
+void messages_greet(int process)
+{
+    port_send_marked(process, PORT_MESSAGES, PORT_GREETING, 0, &process_at(world.rank)->name,
+                     sizeof(struct process_name));
+}
+
+static COLD void take_greeting(struct packet *packet)
+{
+    struct process_name name;
+    port_read(packet, &name, sizeof(name));
+    messages_meet(&name);
+}
+
+bool messages_are_offered_abroad(void)
+{
+    return offers_abroad > 0;
 }
 
 static void finish(struct transfer *transfer)
@@ -130,15 +171,17 @@ static size_t price_of(size_t bytes)
     return MAX_OF(bytes, (size_t)CREDIT_BYTES_MIN);
 }
 
-static void send_credit(int process, uint32_t amount)
+/* The sender may have ended, and its tid may be another's by now. */
+static NOINLINE void send_credit(int process, uint32_t amount)
 {
     settled -= amount;
-    send_packet(process, PACKET_CREDIT, amount, NULL, 0);
+    if (processes_find(port_tid(process)) == process)
+        send_packet(process, PACKET_CREDIT, amount, NULL, 0);
 }
 
 static void return_credit(int process, size_t bytes)
 {
-    struct peer *peer = &peers[process];
+    struct peer *peer = peers[process];
     peer->owed += price_of(bytes);
     if (peer->owed < CREDIT_RETURN_BYTES)
         return;
@@ -154,7 +197,7 @@ int64_t messages_balance(void)
 {
     int64_t balance = settled;
     for (int process = 0; process < world.size; process++)
-        balance += (int64_t)peers[process].spent - (int64_t)peers[process].owed;
+        balance += (int64_t)peers[process]->spent - (int64_t)peers[process]->owed;
     return balance;
 }
 
@@ -172,7 +215,7 @@ static void send_grant(int process, enum grant_end end, struct grant grant)
 
 static void fill_window(int process)
 {
-    struct peer *peer = &peers[process];
+    struct peer *peer = peers[process];
     while (!list_is_empty(&peer->waiting) && peer->in_flight + GRANT_BYTES <= WINDOW_BYTES) {
         struct transfer *receive = LIST_ENTRY(peer->waiting.next, struct transfer, entry.link);
         const size_t left = wanted_bytes(receive) - receive->granted;
@@ -195,7 +238,7 @@ static struct transfer *next_filled(const struct peer *peer)
 
 static void take_data(struct packet *packet)
 {
-    struct peer *peer = &peers[packet->process];
+    struct peer *peer = peers[packet->process];
     struct transfer *receive = next_filled(peer);
     const size_t bytes = packet->left;
     CHECK(receive && bytes <= receive->granted - receive->received);
@@ -211,7 +254,7 @@ static void take_data(struct packet *packet)
 
 void messages_aim(int process, struct pvmi_packet_wait *wait)
 {
-    const struct transfer *receive = next_filled(&peers[process]);
+    const struct transfer *receive = next_filled(peers[process]);
     if (!receive || !receive->type->is_dense)
         return;
     wait->memory_tid = port_tid(process);
@@ -223,7 +266,7 @@ void messages_aim(int process, struct pvmi_packet_wait *wait)
 /* Returns false if the bytes have to be sent. */
 static bool copy_from_sender(const struct transfer *receive, const struct offer *offer)
 {
-    struct peer *peer = &peers[receive->entry.envelope.process];
+    struct peer *peer = peers[receive->entry.envelope.process];
     if (!offer->bytes || !receive->type->is_dense)
         return false;
     if (peer->readability == UNTRIED) {
@@ -254,7 +297,7 @@ static void accept_offer(struct transfer *receive, const struct offer *offer)
     } else {
         receive->sender = sender;
         receive->granted = receive->received = 0;
-        list_push_back(&peers[process].waiting, &receive->entry.link);
+        list_push_back(&peers[process]->waiting, &receive->entry.link);
         fill_window(process);
     }
 }
@@ -402,7 +445,7 @@ void message_receive(struct transfer *receive)
 bool message_try_send(const struct transfer *send)
 {
     const struct envelope *envelope = &send->entry.envelope;
-    struct peer *peer = &peers[envelope->process];
+    struct peer *peer = peers[envelope->process];
     if (send->bytes > MESSAGE_EAGER_BYTES ||
         peer->spent >= MESSAGE_CREDIT_BYTES + CREDIT_RETURN_BYTES)
         return false;
@@ -425,6 +468,8 @@ NOINLINE void message_offer(struct transfer *send)
     offer.sender = send;
     offer.length = send->bytes;
     settled++;
+    if (envelope->process >= world.size)
+        offers_abroad++;
     if (envelope->process == world.rank)
         take_offer(envelope, &offer);
     else
@@ -457,8 +502,11 @@ static void take_grant(struct packet *packet)
     }
     if (packet->raw.mark == GRANT_CANCELS)
         note_cancelled(send);
-    if (packet->raw.mark != GRANT_CONTINUES)
-        finish(send);
+    if (packet->raw.mark == GRANT_CONTINUES)
+        return;
+    if (packet->process >= world.size)
+        offers_abroad--;
+    finish(send);
 }
 
 /* ---- cancelling ---- */
@@ -530,7 +578,7 @@ void messages_input(struct packet *packet)
         take_data(packet);
         break;
     case PACKET_CREDIT:
-        peers[packet->process].spent -= packet->raw.mark;
+        peers[packet->process]->spent -= packet->raw.mark;
         settled += packet->raw.mark;
         break;
     case PACKET_RECALL:
@@ -540,7 +588,9 @@ void messages_input(struct packet *packet)
         order_input(packet);
         break;
     case PACKET_REPLY:
-        if (packet->left > 0)
+        if (label.tag == PORT_GREETING)
+            take_greeting(packet);
+        else if (packet->left > 0)
             take_reply(packet);
         break;
     }

@@ -14,6 +14,7 @@
 #include "datatype/datatype.h"
 #include "matching/queue.h"
 #include "runtime/port.h"
+#include "runtime/processes.h"
 
 #include <limits.h>
 
@@ -79,6 +80,13 @@ struct message {
 extern struct message message_no_proc;
 
 void messages_open(void);
+/* Returns the number of the process with this |name|, and adds it to runtime/processes.h if it is
+ * new. No packet may be sent to it until it knows this process too. */
+int messages_meet(const struct process_name *name);
+/* Makes |process| know this one, from its next packet on. */
+void messages_greet(int process);
+/* True while a process of another world has not taken all that this one has offered. */
+bool messages_are_offered_abroad(void);
 
 /* Sends at once if that is possible, and returns true then. It does not touch |send|. */
 bool message_try_send(const struct transfer *send);

@@ -3,7 +3,9 @@
 #include "runtime/order.h"
 
 #include "base/hints.h"
+#include "base/mem.h"
 #include "runtime/port.h"
+#include "runtime/processes.h"
 #include "runtime/world.h"
 #include "system/record_file.h"
 
@@ -16,11 +18,26 @@ static struct order_lane messages = {.channel = PORT_MESSAGES};
 
 struct order order = {.version = &no_version};
 
+static void make_room(struct order_lane *lane, int process)
+{
+    const size_t before = lane->capacity;
+    if ((size_t)process < before)
+        return;
+    if (MEM_GROW(&lane->told, &lane->capacity, (size_t)process + 1) < 0)
+        world_fail_for_memory();
+    memset(lane->told + before, 0, (lane->capacity - before) * sizeof(*lane->told));
+}
+
+void order_add(int process)
+{
+    make_room(&messages, process);
+    order.told = messages.told;
+}
+
 void order_open(int tag)
 {
     const char *path = getenv(OPEN_RECORD_VARIABLE);
     messages.tag = tag;
-    order.told = messages.told = world_calloc((size_t)world.size, sizeof(*order.told));
     record = path ? record_file_map_head(path) : NULL;
     if (record)
         order.version = &record->version;
@@ -29,7 +46,7 @@ void order_open(int tag)
 static COLD void send_clock(struct order_lane *lane, int process)
 {
     lane->told[process] = record->version;
-    if (port_computer(process) == port_computer(world.rank))
+    if (port_computer(process) == port_computer(world.rank) || !process_is_of_launch(process))
         return;
     for (uint32_t site = 0; site < record->site_count; site++)
         lane->clock[site] = record->clock[site];
@@ -46,8 +63,7 @@ void order_tell_on(struct order_lane *lane, int process)
 {
     if (!record)
         return;
-    if (!lane->told)
-        lane->told = world_calloc((size_t)world.size, sizeof(*lane->told));
+    make_room(lane, process);
     if (lane->told[process] != record->version)
         send_clock(lane, process);
 }

@@ -22,6 +22,7 @@ struct order_lane {
     enum port_channel channel;
     int tag;
     uint32_t *told;
+    size_t capacity;
     uint32_t clock[OPEN_RECORD_SITES_MAX];
 };
 
@@ -29,6 +30,8 @@ extern struct order order;
 
 /* The clock will travel on PORT_MESSAGES with this |tag|. */
 void order_open(int tag);
+/* Call it when runtime/processes.h has got this |process|. */
+void order_add(int process);
 void order_send(int process);
 /* Any thread may call it. */
 void order_input(struct packet *packet);

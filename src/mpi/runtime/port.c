@@ -1,44 +1,47 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Translates between ranks and tids, and turns PVM's errors into the end of the run. */
+/* Translates between processes and tids, and turns PVM's errors into the end of the run. */
 #include "runtime/port.h"
 
 #include "base/bulk_copy.h"
 #include "base/check.h"
-#include "base/map.h"
 #include "base/mem.h"
 #include "libpvm/private.h"
+#include "runtime/processes.h"
 #include "runtime/world.h"
 
 #include "pvm3.h"
 
 PVMI_REQUIRE_PROTOCOL;
 
-/* These do not change after port_open(). */
-static struct map rank_by_tid;
 static bool is_crowded, spans_computers;
 
 void port_open(void)
 {
-    int neighbours = 0;
-    for (int process = 0; process < world.size; process++) {
-        struct launched_rank *rank = &world.ranks[process];
-        if (map_put(&rank_by_tid, (uint32_t)rank->tid, rank) < 0)
-            world_fail_for_memory();
-        if (rank->computer == port_computer(world.rank))
+    port_note_connected(nullptr);
+}
+
+void port_note_connected(const bool *is_connected)
+{
+    int neighbours = 0, count = 0;
+    for (int process = 0; process < processes_count(); process++) {
+        if (process >= world.size && !(is_connected && is_connected[process]))
+            continue;
+        count++;
+        if (port_computer(process) == port_computer(world.rank))
             neighbours++;
     }
     is_crowded = neighbours > 1 && pvmi_group_expect(neighbours);
-    spans_computers = neighbours < world.size;
+    spans_computers = neighbours < count;
 }
 
 int port_tid(int process)
 {
-    return world.ranks[process].tid;
+    return process_at(process)->name.tid;
 }
 
 int port_computer(int process)
 {
-    return world.ranks[process].computer;
+    return process_at(process)->computer;
 }
 
 bool port_is_crowded(void)
@@ -80,20 +83,21 @@ void port_send(int process, enum port_channel channel, const void *head, size_t 
     mem_free(bytes);
 }
 
+/* A stranger's packet was meant for an earlier process with this one's tid. */
 bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
                struct packet *packet)
 {
     const int tid = process == PORT_ANY ? -1 : port_tid(process);
-    const int status = pvmi_packet_receive(tid, (int)channel, wait, &packet->raw);
-    if (status < 0)
-        fail(status);
-    if (status == 0)
-        return false;
-    const struct launched_rank *sender = map_get(&rank_by_tid, (uint32_t)packet->raw.tid);
-    if (!sender)
-        world_fail("the task t%x, which is not a rank of this run, has sent it a packet",
-                   (unsigned)packet->raw.tid);
-    packet->process = (int)(sender - world.ranks);
+    for (;; port_drop(packet)) {
+        const int status = pvmi_packet_receive(tid, (int)channel, wait, &packet->raw);
+        if (status < 0)
+            fail(status);
+        if (status == 0)
+            return false;
+        packet->process = processes_find(packet->raw.tid);
+        if (packet->process != PROCESS_UNKNOWN || packet->raw.tag == PORT_GREETING)
+            break;
+    }
     packet->left = packet->raw.length;
     packet->piece = packet->raw.bytes;
     packet->piece_bytes = packet->raw.held ? 0 : packet->left;
@@ -110,7 +114,7 @@ void port_receive(int process, enum port_channel channel, struct packet *packet)
 {
     const struct pvmi_packet_wait wait = {.tid = process == PORT_ANY ? -1 : port_tid(process),
                                           .rank = world.rank,
-                                          .peer = process,
+                                          .peer = process < world.size ? process : -1,
                                           .tag = -1};
     port_take(process, channel, &wait, packet);
 }

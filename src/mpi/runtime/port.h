@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sends and receives packets through libpvm3. Processes are named by their ranks in
- * MPI_COMM_WORLD. Packets from one process keep their order within a channel.
+/* Sends and receives packets through libpvm3. Processes are named by their numbers in
+ * runtime/processes.h. Packets from one process keep their order within a channel.
  *
  * Any thread may call these without the library's lock. If PVM fails, they end the run. */
 #ifndef RUNTIME_PORT_H
@@ -13,11 +13,16 @@
 
 enum port_channel { PORT_MESSAGES, PORT_SERVICE, PORT_FILE_REPLIES };
 enum { PORT_ANY = -1, PORT_HEAD_BYTES_MAX = 128, PORT_BODY_BYTES_MAX = 16 << 20 };
+/* The tag of the only packet that a stranger may send. Its |process| is then PROCESS_UNKNOWN. */
+enum { PORT_GREETING = 14 };
 
-/* Call it first, after launcher_join(). */
+/* Call it after processes_open(). */
 void port_open(void);
+/* This process is now connected to those that have a mark in |is_connected|, or with NULL to its
+ * own world. The caller has the library's lock. */
+void port_note_connected(const bool *is_connected);
 int port_tid(int process);
-/* The lowest rank on the computer of |process|. */
+/* The lowest process on the computer of |process|. */
 int port_computer(int process);
 /* True if the ranks on this computer outnumber its processors. */
 bool port_is_crowded(void);

@@ -12,7 +12,7 @@
 
 /* A rank that seems to have a processor of its own yields only now and then. */
 enum { POLLS_PER_YIELD = 256 };
-enum { NAP_NS = 100000 };
+enum { NAP_NS = 100000, NAPS_PER_DOZE = 100 };
 
 static struct list chores = {&chores, &chores};
 static bool is_listening; /* a thread waits at the port */
@@ -43,7 +43,7 @@ static void handle(struct packet *packet)
 
 static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
 {
-    if (is_listening || world.size == 1) {
+    if (is_listening || world.is_alone) {
         library_wait();
         return;
     }
@@ -68,14 +68,14 @@ static NOINLINE void wait_for_packet(const struct envelope *awaited, size_t copi
         wait.tag = awaited->tag;
     if (awaited && awaited->process != MATCH_ANY) {
         wait.tid = port_tid(awaited->process);
-        wait.peer = awaited->process;
+        wait.peer = awaited->process < world.size ? awaited->process : -1;
         messages_aim(awaited->process, &wait);
     }
     if (library.has_lock) {
         wait_among_threads(&wait);
         return;
     }
-    if (world.size == 1)
+    if (world.is_alone)
         world_fail("the program has only one rank, so this call would wait for ever. Start more "
                    "ranks with `pvm mpirun -n N`.");
     struct packet packet;
@@ -108,7 +108,7 @@ void progress_finish(struct transfer *transfer)
 NOINLINE void progress_poll(void)
 {
     struct packet packet;
-    while (!is_listening && world.size > 1 && port_take(PORT_ANY, PORT_MESSAGES, NULL, &packet))
+    while (!is_listening && !world.is_alone && port_take(PORT_ANY, PORT_MESSAGES, NULL, &packet))
         handle(&packet);
 }
 
@@ -128,9 +128,9 @@ void progress_relax(void)
     library_resume(pause);
 }
 
-void progress_nap(void)
+static void sleep_for(long duration_ns)
 {
-    const struct timespec nap = {.tv_nsec = NAP_NS};
+    const struct timespec nap = {.tv_nsec = duration_ns};
     if (!library.has_lock) {
         nanosleep(&nap, nullptr);
         return;
@@ -138,6 +138,17 @@ void progress_nap(void)
     const struct library_pause pause = library_pause();
     nanosleep(&nap, nullptr);
     library_resume(pause);
+}
+
+void progress_nap(void)
+{
+    sleep_for(NAP_NS);
+}
+
+void progress_doze(unsigned turn)
+{
+    sleep_for(NAP_NS * (long)MIN_OF(turn + 1, (unsigned)NAPS_PER_DOZE));
+    progress_poll();
 }
 
 void progress_announce(void)

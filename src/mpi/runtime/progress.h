@@ -30,6 +30,9 @@ void progress_poll(void);
 void progress_relax(void);
 /* The same after many such polls. It sleeps briefly. */
 void progress_nap(void);
+/* For a loop that also watches something other than packets. It sleeps the longer the higher the
+ * |turn| is, up to 10 ms, and then polls. */
+void progress_doze(unsigned turn);
 /* Follows a change that no packet has caused, and for which another thread may be waiting. */
 void progress_announce(void);
 

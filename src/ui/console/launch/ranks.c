@@ -14,7 +14,7 @@
 #include <signal.h>
 
 enum {
-    TAG_GONE = RANKS_TAG_ABORT + 1,
+    TAG_GONE = RANKS_TAG_FREE,
     /* The status of a rank, which explains its end better, comes a little after that notice. */
     STATUS_WAIT_MS = 2000,
     NO_RANK = -1
@@ -150,19 +150,18 @@ static uint64_t computer_key(const struct owned *owned, int rank)
                      task && task->node ? task->node : "");
 }
 
-static bool pack_table(const struct ranks *ranks, int *tids)
+static bool pack_table(const struct ranks *ranks, const int *tids)
 {
-    struct map lowest = {0}; /* by computer_key(): its lowest rank, plus 1 */
-    int count = ranks->owned->count;
-    bool is_packed = pvm_initsend(PvmDataDefault) >= 0 && pvm_pkint(&count, 1, 1) >= 0;
-    for (int rank = 0; is_packed && rank < count; rank++) {
+    const struct launch_part *parts = ranks->owned->launch->parts;
+    int head[] = {ranks->owned->count, ranks->owned->count, 0, 0};
+    bool is_packed = pvm_initsend(PvmDataDefault) >= 0 && pvm_pkint(head, ARRAY_LEN(head), 1) >= 0;
+    for (int rank = 0, part = 0, end = (int)parts->count; is_packed && rank < *head; rank++) {
         const uint64_t key = computer_key(ranks->owned, rank);
-        if (!map_get_flags(&lowest, key))
-            need_memory(map_put_flags(&lowest, key, (unsigned)rank + 1) == 0);
-        int row[] = {tids[rank], (int)map_get_flags(&lowest, key) - 1};
-        is_packed = pvm_pkint(row, ARRAY_LEN(row), 1) >= 0;
+        if (rank == end)
+            end += (int)parts[++part].count;
+        int row[RANKS_ROW_INTS] = {tids[rank], 0, part, part, (int)(key >> 32), (int)key};
+        is_packed = pvm_pkint(row, RANKS_ROW_INTS, 1) >= 0;
     }
-    map_fini(&lowest);
     return is_packed;
 }
 
