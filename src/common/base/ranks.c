@@ -20,8 +20,7 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
                    {"OMPI_COMM_WORLD_SIZE", place->size},
                    {"OMPI_COMM_WORLD_LOCAL_RANK", place->local_rank},
                    {"OMPI_COMM_WORLD_LOCAL_SIZE", place->local_size},
-                   {"OMPI_COMM_WORLD_NODE_RANK", place->local_rank},
-                   {"OMPI_UNIVERSE_SIZE", place->size}};
+                   {"OMPI_COMM_WORLD_NODE_RANK", place->local_rank}};
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
         strbuf_addf(variables, "%s=%u%c", numbers[i].name, numbers[i].value, 0);
     strbuf_addf(variables, RANKS_VARIABLE "=%u %u %u%c", place->rank, place->program,
@@ -71,6 +70,11 @@ const char *ranks_other_launcher(lookup_f *variable)
         !variable(setting_name(SETTING_PVM_JOB)))
         return "`pvm -np`";
     return is_task_of_srun(variable) ? "srun" : NULL;
+}
+
+bool ranks_is_hostfile_key(const char *key)
+{
+    return is_one_of(key, NAMES("hostfile", "machinefile", "add-hostfile"));
 }
 
 bool ranks_replace_library(const char *name)

@@ -85,7 +85,13 @@ static inline const char *packet_call_name(uint32_t index)
                                         "MPI_Neighbor_alltoall",
                                         "MPI_Neighbor_alltoallv",
                                         "MPI_File_open",
-                                        "MPI_File_close"};
+                                        "MPI_File_close",
+                                        "MPI_Init",
+                                        "MPI_Comm_spawn",
+                                        "MPI_Comm_spawn_multiple",
+                                        "MPI_Comm_accept",
+                                        "MPI_Comm_connect",
+                                        "MPI_Comm_disconnect"};
     return index < sizeof(names) / sizeof(*names) ? names[index] : 0;
 }
 

@@ -72,7 +72,7 @@ static void invoke_handler(int code, const char *call, enum object_kind kind, vo
         culprit = &comm_world;
     }
     struct errhandler *handler = handler_of(kind, culprit);
-    if (handler == &errors_are_fatal)
+    if (errhandler_ends_run(handler))
         end_run(code, call, description);
     if (handler->invoke)
         handler->invoke(handler, culprit, code);
@@ -114,7 +114,7 @@ static void report_first_refusal(const char *call, const char *feature)
 int entry_refuse(const char *call, const char *feature, struct comm *comm)
 {
     library_lock();
-    if (handler_of(OBJECT_COMM, comm ? comm : &comm_world) != &errors_are_fatal)
+    if (!errhandler_ends_run(handler_of(OBJECT_COMM, comm ? comm : &comm_world)))
         report_first_refusal(call, feature);
     describe_missing(feature);
     entry_fail(MPI_ERR_UNSUPPORTED_OPERATION, call, OBJECT_COMM, comm);

@@ -46,6 +46,16 @@ int *fortran_weight(const int *weights)
     return IS_BLOCK(weights, weights_empty, WEIGHTS_EMPTY) ? MPI_WEIGHTS_EMPTY : (int *)weights;
 }
 
+int *fortran_errcode(int *codes)
+{
+    return IS_BLOCK(codes, errcodes_ignore, ERRCODES_IGNORE) ? MPI_ERRCODES_IGNORE : codes;
+}
+
+bool fortran_lacks_arguments(const char *strings)
+{
+    return IS_BLOCK(strings, argv_null, ARGV_NULL) || IS_BLOCK(strings, argvs_null, ARGVS_NULL);
+}
+
 bool fortran_ignores(const MPI_Fint *status)
 {
     return IS_BLOCK(status, status_ignore, STATUS_IGNORE) ||

@@ -47,6 +47,9 @@ struct fortran_type {
 /* These translate special arguments such as MPI_IN_PLACE, and return all others unchanged. */
 void *fortran_buffer(const void *buffer);
 int *fortran_weight(const int *weights);
+int *fortran_errcode(int *codes);
+/* True for MPI_ARGV_NULL and MPI_ARGVS_NULL. */
+bool fortran_lacks_arguments(const char *strings);
 /* True for MPI_STATUS_IGNORE and MPI_STATUSES_IGNORE. */
 bool fortran_ignores(const MPI_Fint *status);
 

@@ -16,10 +16,10 @@ static struct value *predefined_of_comm(int keyval)
 {
     const struct {
         int keyval, number;
-    } attributes[] = {{MPI_TAG_UB, MESSAGE_TAG_MAX},  {MPI_HOST, MPI_PROC_NULL},
-                      {MPI_IO, MPI_ANY_SOURCE},       {MPI_WTIME_IS_GLOBAL, 0},
-                      {MPI_APPNUM, world.appnum},     {MPI_LASTUSEDCODE, error_last_class()},
-                      {MPI_UNIVERSE_SIZE, world.size}};
+    } attributes[] = {{MPI_TAG_UB, MESSAGE_TAG_MAX},      {MPI_HOST, MPI_PROC_NULL},
+                      {MPI_IO, MPI_ANY_SOURCE},           {MPI_WTIME_IS_GLOBAL, 0},
+                      {MPI_APPNUM, world.appnum},         {MPI_LASTUSEDCODE, error_last_class()},
+                      {MPI_UNIVERSE_SIZE, world.universe}};
     static struct value values[ARRAY_LEN(attributes)];
     for (size_t i = 0; i < ARRAY_LEN(attributes); i++) {
         if (keyval == attributes[i].keyval) {

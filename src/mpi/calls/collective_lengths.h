@@ -21,4 +21,10 @@ static inline int comm_destination_count(const struct comm *comm)
     return comm->topology ? comm->topology->destinations.count : 0;
 }
 
+/* True if this process is the root of a spawn, which alone has valid arguments. */
+static inline bool comm_spawns_at(const struct comm *comm, int root)
+{
+    return comm->group->rank == root;
+}
+
 #endif

@@ -81,7 +81,8 @@ int api_comm_dup_with_info(struct comm *comm, struct info *info, struct comm **r
 
 struct choice {
     int colour, key, context;
-    int process, rank; /* in the parent */
+    int rank;    /* in the parent */
+    int process; /* the receiver fills it in */
 };
 
 enum { CHOICE_INTS = sizeof(struct choice) / sizeof(int) };
@@ -98,10 +99,14 @@ static int compare_choices(const void *first, const void *second)
 static int gather_choices(struct comm *parent, const struct comm *comm, int colour, int key,
                           struct choice **all)
 {
-    const struct choice own = {colour, key, comm->context, world.rank, parent->group->rank};
-    *all = world_calloc((size_t)parent->group->size + (size_t)comm_remote_size(parent),
-                        sizeof(own));
-    return collective_run(gather_ints(parent, (const int *)&own, CHOICE_INTS, (int *)*all), NULL);
+    const struct choice own = {colour, key, comm->context, .rank = parent->group->rank};
+    const int size = parent->group->size, total = size + comm_remote_size(parent);
+    *all = world_calloc((size_t)total, sizeof(own));
+    const int error = collective_run(
+        gather_ints(parent, (const int *)&own, CHOICE_INTS, (int *)*all), NULL);
+    for (int peer = 0; peer < total; peer++)
+        (*all)[peer].process = comm_process_of(parent, peer);
+    return error;
 }
 
 /* Moves the choices of |colour| to the front, sorted by key, and returns their group. */
@@ -142,13 +147,25 @@ int api_comm_split(struct comm *parent, int colour, int key, struct comm **resul
     return error;
 }
 
+/* A number that all members of |comm| on this computer agree on. */
+static int colour_of_computer(const struct comm *comm)
+{
+    int lowest = port_tid(world.rank);
+    for (int peer = 0; peer < comm->group->size + comm_remote_size(comm); peer++) {
+        const int process = comm_process_of(comm, peer);
+        if (port_computer(process) == port_computer(world.rank))
+            lowest = MIN_OF(lowest, port_tid(process));
+    }
+    return lowest;
+}
+
 int api_comm_split_type(struct comm *parent, int type, int key, struct info *info,
                         struct comm **result)
 {
     if (type != MPI_COMM_TYPE_SHARED && type != MPI_UNDEFINED)
         return FAIL(MPI_ERR_ARG, "the only type of split is MPI_COMM_TYPE_SHARED, and not %d",
                     type);
-    return api_comm_split(parent, type == MPI_UNDEFINED ? type : port_computer(world.rank), key,
+    return api_comm_split(parent, type == MPI_UNDEFINED ? type : colour_of_computer(parent), key,
                           result);
 }
 
@@ -168,8 +185,8 @@ int api_comm_create(struct comm *parent, struct group *group, struct comm **resu
     TRY(check_subgroup(group, parent));
     if (group->rank == MPI_UNDEFINED)
         return api_comm_split(parent, MPI_UNDEFINED, 0, result);
-    return api_comm_split(parent, comm_is_inter(parent) ? 0 : group->members[0], group->rank,
-                          result);
+    return api_comm_split(parent, comm_is_inter(parent) ? 0 : port_tid(group->members[0]),
+                          group->rank, result);
 }
 
 /* Only the members of |group| call it. They meet in a further context of the parent. */
@@ -198,64 +215,7 @@ int api_comm_create_group(struct comm *parent, struct group *group, int tag, str
 
 /* ---- intercommunicators ---- */
 
-/* The leader trades |own| for the other leader's ints, and passes those on to its group. */
-struct bridge {
-    struct comm *local, *comm;
-    int leader, other_leader, tag;
-};
-
-static int trade_across(const struct bridge *bridge, const int *own, int own_count, int *other,
-                        int other_count)
-{
-    if (bridge->local->group->rank == bridge->leader)
-        TRY(api_sendrecv(own, own_count, datatype_int(), bridge->other_leader, bridge->tag, other,
-                         other_count, datatype_int(), bridge->other_leader, bridge->tag,
-                         bridge->comm, MPI_STATUS_IGNORE));
-    return api_bcast(other, other_count, datatype_int(), bridge->leader, bridge->local);
-}
-
-static int check_disjoint(const struct comm *comm)
-{
-    for (int rank = 0; rank < comm->peers->size; rank++) {
-        if (group_rank_of(comm->group, comm->peers->members[rank]) != MPI_UNDEFINED)
-            return FAIL(MPI_ERR_COMM, "the two groups overlap");
-    }
-    return MPI_SUCCESS;
-}
-
-static int connect_groups(const struct bridge *bridge, struct comm *comm)
-{
-    struct group *group = bridge->local->group;
-    int remote_size;
-    TRY(trade_across(bridge, &group->size, 1, &remote_size, 1));
-    int *members = world_calloc((size_t)remote_size, sizeof(*members));
-    const int error = trade_across(bridge, group->members, group->size, members, remote_size);
-    comm_set_groups(comm, group_hold(group), group_new(members, remote_size));
-    TRY(error);
-    TRY(check_disjoint(comm));
-    TRY(trade_contexts(bridge->local, comm, NULL));
-    return trade_across(bridge, comm->contexts, group->size, comm->contexts + group->size,
-                        remote_size);
-}
-
-int api_intercomm_create(struct comm *local, int leader, struct comm *bridge, int other_leader,
-                         int tag, struct comm **result)
-{
-    TRY(check_intracomm(local));
-    TRY(check_rank(leader, local->group->size));
-    if (local->group->rank == leader) {
-        if (!bridge)
-            return FAIL(MPI_ERR_COMM, "the peer communicator is null");
-        TRY(check_rank(other_leader, bridge->peers->size));
-        TRY(check_tag(tag));
-    }
-    struct comm *comm = comm_new(local);
-    return deliver(comm,
-                   connect_groups(&(struct bridge){local, bridge, leader, other_leader, tag}, comm),
-                   result);
-}
-
-/* If both groups pass the same |is_high|, the one with the lower first process comes first. */
+/* If both groups pass the same |is_high|, the one whose first process is older comes first. */
 int api_intercomm_merge(struct comm *parent, int is_high, struct comm **result)
 {
     TRY(check_intercomm(parent));
@@ -265,7 +225,7 @@ int api_intercomm_merge(struct comm *parent, int is_high, struct comm **result)
     const int size = parent->group->size, total = size + parent->peers->size;
     const struct choice local = choices[0], remote = choices[size];
     const bool is_second = local.key != remote.key ? local.key > remote.key
-                                                   : local.process > remote.process;
+                                                   : process_follows(local.process, remote.process);
     for (int i = 0; i < total; i++)
         choices[i].key = (i < size) == is_second ? 1 : 0;
     comm_set_groups(comm, group_of_colour(choices, total, 0), NULL);

@@ -4,6 +4,7 @@
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "runtime/attributes.h"
+#include "runtime/connections.h"
 #include "runtime/info.h"
 
 #include <string.h>
@@ -95,6 +96,8 @@ int api_comm_free(struct comm **slot)
     struct comm *comm = *slot;
     TRY(check_freeable(comm));
     TRY(attributes_delete(&comm->object, &comm->attributes));
+    if (comm == comm_parent)
+        comm_parent = nullptr;
     comm_release(comm);
     *slot = NULL;
     return MPI_SUCCESS;
@@ -105,5 +108,7 @@ int api_comm_disconnect(struct comm **slot)
 {
     TRY(check_freeable(*slot));
     TRY(api_barrier(*slot));
-    return api_comm_free(slot);
+    TRY(api_comm_free(slot));
+    connections_review();
+    return MPI_SUCCESS;
 }

@@ -33,13 +33,6 @@ int api_get_processor_name(char *name, int *length)
     return MPI_SUCCESS;
 }
 
-/* No process is ever spawned. */
-int api_comm_get_parent(struct comm **parent)
-{
-    *parent = NULL;
-    return MPI_SUCCESS;
-}
-
 int api_alloc_mem(MPI_Aint size, struct info *info, void *baseptr)
 {
     if (size < 0)

@@ -3,9 +3,11 @@
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "calls/commits.h"
+#include "calls/spawn.h"
 #include "fileio/file.h"
 #include "runtime/attributes.h"
 #include "runtime/collective.h"
+#include "runtime/connections.h"
 #include "runtime/library.h"
 #include "runtime/message.h"
 #include "runtime/service.h"
@@ -29,6 +31,7 @@ int api_init_thread(int *argc, char ***argv, int required, int *provided)
     comms_open();
     collectives_open();
     commits_open();
+    spawn_meet_parents();
     main_thread = pthread_self();
     *provided = thread_level = required;
     library.has_lock = required == MPI_THREAD_MULTIPLE;
@@ -48,6 +51,7 @@ int api_finalize(void)
     TRY(attributes_delete(&comm_self.object, &comm_self.attributes));
     TRY(attributes_delete(&comm_world.object, &comm_world.attributes));
     library.call = "MPI_Finalize";
+    connections_close();
     TRY(api_barrier(&comm_world));
     service_stop();
     fileio_finalize();

@@ -5,6 +5,7 @@
 #include "calls/arguments.h"
 #include "runtime/buffered.h"
 #include "runtime/library.h"
+#include "runtime/collective.h"
 #include "runtime/progress.h"
 #include "runtime/request.h"
 #include "runtime/world.h"
@@ -243,6 +244,10 @@ int api_start(struct request **request)
     struct request *own = *request;
     if (!own || !own->is_persistent)
         return FAIL(MPI_ERR_REQUEST, "the request is not persistent");
+    if (own->posting.kind == REQUEST_COLLECTIVE && !own->is_active) {
+        collective_start(own);
+        return MPI_SUCCESS;
+    }
     const int error = own->is_active ? FAIL(MPI_ERR_REQUEST, "the request is active already")
                                      : start_request(own);
     if (error != MPI_SUCCESS)

@@ -246,10 +246,10 @@ int api_cancel(struct request **slot)
     struct request *request = *slot;
     if (!request)
         return FAIL(MPI_ERR_REQUEST, "the request is null");
-    if (request->hooks)
-        return request->hooks->cancel(request->hooks, request->is_complete);
     if (request->posting.kind == REQUEST_COLLECTIVE)
         return FAIL(MPI_ERR_REQUEST, "a collective call cannot be cancelled");
+    if (request->hooks)
+        return request->hooks->cancel(request->hooks, request->is_complete);
     if (!is_pending(request) || request->posting.kind == REQUEST_ONE_SIDED)
         return MPI_SUCCESS;
     if (request->posting.kind == REQUEST_RECEIVE)

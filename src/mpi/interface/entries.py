@@ -12,6 +12,7 @@ LENGTHS = {
     "receivers": "SENDBUF == MPI_IN_PLACE ? 0 : comm_peer_count(comm_)",
     "sources": "comm_source_count(comm_)",
     "destinations": "comm_destination_count(comm_)",
+    "programs": "comm_spawns_at(comm_, ROOT) ? COUNT : 0",
 }
 
 
@@ -29,6 +30,10 @@ class Entry:
         self.arguments = [] if call.missing else [self.translate(p) for p in call.parameters]
         if "formed" in call.properties:
             self.arguments.append(str(call.is_large).lower())
+        if "persistent" in call.properties:
+            del self.arguments[-2]  # no hint has an effect
+            self.arrays.append("request_ = &collective_to_persist; (void)info_;")
+            self.results.insert(0, "if (error) request_ = NULL;")
 
     def value(self, name: str) -> str:
         """The value of a parameter that is only an input."""
@@ -98,6 +103,7 @@ class Entry:
         """Provides the array NAME_, and returns the head of a loop over it."""
         assert p.length
         length = LENGTHS.get(p.length) or self.value(p.length)
+        length = length.replace("ROOT", self.value("root")).replace("COUNT", self.value("count"))
         name = p.name
         self.locals += [f"{element}{name}_few[ENTRY_FEW];", f"{element}*{name}_ = {name}_few;",
                         f"MPI_Count {name}_length = 0;"]
@@ -187,7 +193,9 @@ class FortranEntry(Entry):
             return self.string(p)
         if p.type == "Status":
             return self.status(p)
-        if p.type in ("buffer", "weight"):
+        if p.type in ("strings", "arguments"):
+            return self.strings(p)
+        if p.type in ("buffer", "weight", "errcode"):
             return f"fortran_{p.type}({p.name})"
         if p.type == "index":
             self.index(p)
@@ -213,6 +221,17 @@ class FortranEntry(Entry):
             self.locals.append(f'char {name}_[{p.length} + 1] = "";')
             self.results.append(
                 f"if (!error{found}) fortran_write_string({name}, {name}_length, {name}_);")
+        return name + "_"
+
+    def strings(self, p: Parameter) -> str:
+        """The commands or the arguments of a spawn."""
+        name = p.name
+        kind = p.type if p.length else "argv"
+        count = f", *{p.length}" if p.length else ""
+        self.locals.append(f"char {'***' if p.type == 'arguments' else '**'}{name}_ = NULL;")
+        self.arrays.append(f"if (comm_spawns_at(comm_, *root)) {name}_ = "
+                           f"fortran_read_{kind}((const char *){name}, {name}_length{count});")
+        self.cleanup.append(f"fortran_free_{p.type}({name}_);")
         return name + "_"
 
     def status(self, p: Parameter) -> str:
@@ -247,10 +266,20 @@ def function(head: str, statements: list[str]) -> str:
     return "\n".join([head, "{", *("    " + statement for statement in statements), "}"])
 
 
+def extension_names(call: Call, own: str, *symbols: str) -> list[str]:
+    """Exports a persistent collective call under the names that Open MPI 4 gives it."""
+    if "persistent" not in call.properties or call.is_large:
+        return []
+    return [f'ALIAS({own}, "{prefix}{symbol}");' for symbol in symbols
+            for prefix in ("", "p" if symbol.islower() else "P")]
+
+
 def c_entry(call: Call) -> str:
     parameters = ", ".join(p.declaration(p.name) for p in call.parameters) or "void"
     head = f"int PMPI_{call.name}({parameters})"
-    return function(head, Entry(call).body() + ["return error;"]) + f"\nPROFILED({call.name});\n"
+    return "\n".join([function(head, Entry(call).body() + ["return error;"]),
+                      f"PROFILED({call.name});",
+                      *extension_names(call, "PMPI_" + call.name, f"MPIX_{call.name}"), ""])
 
 
 def refused_symbol(symbol: str, feature: str) -> str:
@@ -281,7 +310,7 @@ def sizeof_entry(name: str, size: int) -> str:
 
 def fortran_entry(call: Call) -> str:
     parameters = [*map(fortran_declaration, call.parameters), "MPI_Fint *ierror",
-                  *(f"int {p.name}_length" for p in call.parameters if p.type == "string")]
+                  *(f"int {p.name}_length" for p in call.parameters if p.type in table.TEXT_TYPES)]
     name = call.name.lower()
     own = ("fortran_" if call.in_fortran else "f08_") + name
     lines = [function(f"static void {own}({', '.join(parameters)})",
@@ -290,12 +319,14 @@ def fortran_entry(call: Call) -> str:
         lines.append(f"FORTRAN_NAMES({own}, {name}, {name.upper()}, {call.name});")
     if call.in_f08:
         lines.append(f"F08_NAMES({own}, {name});")
+    lines += extension_names(call, own, f"mpix_{name}_", f"mpix_{name}_f08_")
     return "\n".join([*lines, ""])
 
 
 def source(entries: list[str]) -> str:
     return "\n".join(["/* Generated from interface/calls.txt. */", '#include "abi/fortran.h"',
                       '#include "calls/api.h"', '#include "calls/collective_lengths.h"',
+                      '#include "abi/fortran_strings.h"', '#include "runtime/collective.h"',
                       "#include <stdlib.h>", "", *entries, ""])
 
 

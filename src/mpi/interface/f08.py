@@ -147,7 +147,7 @@ def objects_c() -> str:
         lines += [f'ALIAS({name}, "__{owner}_MOD_ompi_{kind.lower()}_op_{name}");'
                   for owner in TYPE_MODULES for kind in table.KINDS]
     numbers = {handle.name.lower(): handle.number for handle in table.handles() if handle.name}
-    numbers |= {"complex4": 73, "errors_abort": 1, "session_null": 0}  # only in Open MPI 5
+    numbers |= {"complex4": 73, "session_null": 0}  # only in Open MPI 5
     for name, number in numbers.items():
         lines += [f"EXPORTED MPI_Fint {symbol} = {number};" for symbol in
                   ("ompi_f08_mpi_" + name.removesuffix("_t"), f"__mpi_f08_types_MOD_mpi_{name}")]

@@ -70,8 +70,10 @@ def unchecked(name: str) -> list[str]:
 
 
 def declaration(p: Parameter) -> list[str]:
-    if p.type in ("buffer", "pointer", "arguments", "strings", "F08_status"):
+    if p.type in ("buffer", "pointer", "F08_status"):
         return unchecked(p.name)
+    if p.type in ("strings", "arguments"):
+        return [f"character(len=*) {p.name}({'*' if p.type == 'strings' else f'{p.length},*'})"]
     if p.is_function:
         return [f"external {p.name}"]
     shape = "(*)" if p.is_array else ""

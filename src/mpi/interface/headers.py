@@ -41,7 +41,8 @@ def inner_parameters(call: table.Call) -> str:
 
 def api_h() -> str:
     functions = {call.function: inner_parameters(call)
-                 for call in table.calls() if not call.missing}
+                 for call in table.calls()
+                 if not call.missing and "persistent" not in call.properties}
     return "\n".join([
         "/* The functions that implement the calls. Generated from interface/calls.txt. */",
         "#ifndef CALLS_API_H", "#define CALLS_API_H", '#include "datatype/counts.h"',

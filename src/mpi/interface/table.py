@@ -49,8 +49,10 @@ FIXED_TYPES = {
     "strings": "char *{}[]",
 }
 # These are ints in C. In Fortran a bool is LOGICAL, an index counts from 1, and an array of weights
-# may be MPI_UNWEIGHTED or MPI_WEIGHTS_EMPTY.
-INT_TYPES = {"int", "bool", "index", "weight"}
+# may be MPI_UNWEIGHTED or MPI_WEIGHTS_EMPTY, and one of errcodes MPI_ERRCODES_IGNORE.
+INT_TYPES = {"int", "bool", "index", "weight", "errcode"}
+# In Fortran each of these has a hidden length.
+TEXT_TYPES = {"string", "strings", "arguments"}
 # What these types are in a call's plain form, in its large form, and in its api_ function.
 WIDENED_TYPES = {"count": ("int", "Count", "Count"), "disp": ("int", "Aint", "Aint"),
                  "span": ("Aint", "Count", "Aint")}
@@ -179,6 +181,10 @@ def calls() -> list[Call]:
             model = next(call for call in reversed(found) if call.name == rest[2:])
             inherited = model.properties & {"formed"}
             call = dataclasses.replace(model, name=name, properties=properties | inherited)
+            if "persistent" in properties:
+                *others, request = model.parameters
+                call = dataclasses.replace(
+                    call, parameters=(*others, parse_parameter("Info ?"), request))
         else:
             prefix = "api_fortran_" if "fortran" in properties else "api_"
             parameters = tuple(parse_parameter(text) for text in rest.split(", ") if text)

@@ -30,8 +30,8 @@ struct collective {
     struct chore chore;
     struct comm *comm, *kept;
     bool is_remembered, is_running;
-    struct collective_key key; /* if it is remembered */
-    int tag;
+    struct collective_key key;       /* if it is remembered */
+    int lane, tag;                   /* the first is added to the contexts */
     struct request *request;         /* NULL while a blocking call waits */
     struct step_transfer *transfers; /* by step */
     size_t capacity;
@@ -67,7 +67,7 @@ struct schedule *collective_begin(struct comm *comm, struct op *op)
     schedule->rank = comm->group->rank;
     schedule->size = comm->group->size;
     schedule->remote_size = comm_remote_size(comm);
-    schedule->has_cores = have_cores;
+    schedule->has_cores = have_cores && !comm->spans_worlds; /* each world has its own answer */
     schedule->op = op;
     return schedule;
 }
@@ -142,6 +142,21 @@ static bool is_memorable(const struct region *region)
                              region_bytes(*region) <= REMEMBERED_BYTES_MAX);
 }
 
+static void forget(struct collective **place)
+{
+    if (*place && (*place)->is_running)
+        (*place)->is_remembered = false;
+    else if (*place)
+        free_call(*place);
+    *place = nullptr;
+}
+
+void collectives_forget(void)
+{
+    ARRAY_EACH(place, remembered, REMEMBERED_CALLS)
+        forget(place);
+}
+
 /* The new call replaces the oldest. It keeps its communicator, whose address is part of the key. */
 static NOINLINE struct schedule *begin_new(struct comm *comm, struct collective_key key)
 {
@@ -150,10 +165,7 @@ static NOINLINE struct schedule *begin_new(struct comm *comm, struct collective_
         (key.op && !object_is_predefined(&key.op->object)))
         return collective_begin(comm, key.op);
     struct collective **place = &remembered[oldest++ % REMEMBERED_CALLS];
-    if (*place && (*place)->is_running)
-        (*place)->is_remembered = false;
-    else if (*place)
-        free_call(*place);
+    forget(place);
     struct schedule *schedule = collective_begin(comm, key.op);
     collective_keep(schedule, comm);
     *place = CONTAINER_OF(schedule, struct collective, schedule);
@@ -224,11 +236,9 @@ static void begin_transfer(struct collective *call, const struct step *step,
                            struct transfer *transfer)
 {
     const struct comm *comm = call->comm;
-    const int size = comm->group->size, peer = step->peer;
-    const int process = peer < size ? comm->group->members[peer]
-                                    : comm->peers->members[peer - size];
+    const int peer = step->peer, process = comm_process_of(comm, peer);
     const int context = step->kind == STEP_RECEIVE ? comm->context : comm->contexts[peer];
-    transfer_init(transfer, (struct envelope){context + CONTEXT_COLLECTIVE, process, call->tag},
+    transfer_init(transfer, (struct envelope){context + call->lane, process, call->tag},
                   step->to.items, step->to.count, step->to.type);
     if (step->kind == STEP_RECEIVE) {
         call->receives++;
@@ -281,8 +291,13 @@ static void advance(struct collective *call)
         return;
     request->transfer.length = call->mismatch.length;
     request->transfer.bytes = call->mismatch.bytes;
-    release_objects(call);
-    end_call(call);
+    if (request->is_persistent) {
+        list_remove(&call->chore.link);
+        call->request = nullptr;
+    } else {
+        release_objects(call);
+        end_call(call);
+    }
     request_complete(request);
 }
 
@@ -321,6 +336,52 @@ static int next_tag(struct comm *comm, bool is_blocking)
     return (int)(is_blocking ? 2 * number % LABEL_SHORT_TAGS : (2 * number + 1) & MESSAGE_TAG_MAX);
 }
 
+static void rewind_call(struct collective *call)
+{
+    call->next = call->oldest = call->sends = call->receives = 0;
+    call->mismatch.length = call->mismatch.bytes = 0;
+}
+
+/* ---- persistent calls ---- */
+
+struct request collective_to_persist;
+
+static int free_persistent(const struct request_hooks *hooks)
+{
+    release_objects(hooks->state);
+    end_call(hooks->state);
+    return MPI_SUCCESS;
+}
+
+/* Ranks may start persistent calls in different orders, so each keeps the tag of its creation. */
+static NOINLINE struct request *make_persistent(struct collective *call)
+{
+    struct request *request = request_new(
+        &(struct posting){.kind = REQUEST_COLLECTIVE, .comm = call->comm});
+    ARRAY_EACH(place, remembered, REMEMBERED_CALLS) {
+        if (*place == call)
+            forget(place);
+    }
+    call->lane = CONTEXT_PERSISTENT;
+    call->tag = (int)(call->comm->persistents++ & MESSAGE_TAG_MAX);
+    hold_objects(call);
+    request->is_persistent = true;
+    request->hooks = world_alloc(sizeof(*request->hooks));
+    *request->hooks = (struct request_hooks){.release = free_persistent, .state = call};
+    return request;
+}
+
+void collective_start(struct request *request)
+{
+    struct collective *call = request->hooks->state;
+    rewind_call(call);
+    call->request = request;
+    request_begin(request);
+    resume(&call->chore);
+}
+
+/* ---- all calls ---- */
+
 FLATTEN int collective_run(struct schedule *schedule, struct request **request)
 {
     struct collective *call = CONTAINER_OF(schedule, struct collective, schedule);
@@ -328,10 +389,14 @@ FLATTEN int collective_run(struct schedule *schedule, struct request **request)
                                  MEM_GROW(&call->transfers, &call->capacity, schedule->count) < 0))
         world_fail_for_memory();
     call->is_running = true;
-    call->tag = next_tag(call->comm, !request);
     call->request = NULL;
-    call->next = call->oldest = call->sends = call->receives = 0;
-    call->mismatch.length = call->mismatch.bytes = 0;
+    if (request && *request == &collective_to_persist) {
+        *request = make_persistent(call);
+        return MPI_SUCCESS;
+    }
+    call->lane = CONTEXT_COLLECTIVE;
+    call->tag = next_tag(call->comm, !request);
+    rewind_call(call);
     if (request) {
         *request = request_new(&(struct posting){.kind = REQUEST_COLLECTIVE, .comm = call->comm});
         call->request = *request;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Runs the schedules of collective calls. Blocking and nonblocking calls take the same way. */
+/* Runs the schedules of collective calls. Blocking, nonblocking and persistent calls take the same
+ * way. */
 #ifndef RUNTIME_COLLECTIVE_H
 #define RUNTIME_COLLECTIVE_H
 
@@ -21,11 +22,17 @@ struct schedule *collective_begin(struct comm *comm, struct op *op);
 /* The same for a call whose schedule follows from |key| and |comm| alone. If a recent call was
  * alike, the schedule has its steps already, and the caller adds none. */
 struct schedule *collective_begin_like(struct comm *comm, const struct collective_key *key);
+/* Drops the schedules of recent calls, which keep their communicators. */
+void collectives_forget(void);
 /* Keeps |comm| until the schedule has ended, because it writes there. */
 void collective_keep(struct schedule *schedule, struct comm *comm);
-/* Runs the schedule and frees it. If |request| is NULL, it waits for the end. Returns MPI_SUCCESS
- * or an error class. */
+/* Runs the schedule and frees it. If |request| is NULL, it waits for the end. Otherwise
+ * *|request| is NULL, or points to |collective_to_persist|, and then becomes a persistent request
+ * that holds the schedule. Returns MPI_SUCCESS or an error class. */
 int collective_run(struct schedule *schedule, struct request **request);
+extern struct request collective_to_persist;
+/* Starts such a request, which is inactive. */
+void collective_start(struct request *request);
 /* The result of a nonblocking call, from its request's transfer. */
 int collective_outcome(const struct transfer *transfer);
 

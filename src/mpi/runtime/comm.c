@@ -9,7 +9,7 @@
 #include "runtime/topology.h"
 #include "runtime/world.h"
 
-enum { WORLD_CONTEXT = 0, SELF_CONTEXT = CONTEXT_STRIDE, FIRST_CONTEXT = 2 * CONTEXT_STRIDE };
+enum { WORLD_CONTEXT = 0, SELF_CONTEXT = CONTEXT_STRIDE, FIRST_CONTEXT = 3 * CONTEXT_STRIDE };
 
 struct comm comm_world = {.object = OBJECT_STATIC(comm_world, OBJECT_COMM),
                           .context = WORLD_CONTEXT,
@@ -17,6 +17,7 @@ struct comm comm_world = {.object = OBJECT_STATIC(comm_world, OBJECT_COMM),
 struct comm comm_self = {.object = OBJECT_STATIC(comm_self, OBJECT_COMM),
                          .context = SELF_CONTEXT,
                          .name = "MPI_COMM_SELF"};
+struct comm *comm_parent;
 
 static struct map comm_by_context;
 
@@ -42,7 +43,7 @@ void comms_open(void)
  * received may still have it. */
 static int next_context(void)
 {
-    static int last = SELF_CONTEXT;
+    static int last = FIRST_CONTEXT - CONTEXT_STRIDE;
     do
         last = last + CONTEXT_STRIDE < MESSAGE_CONTEXTS ? last + CONTEXT_STRIDE : FIRST_CONTEXT;
     while (map_get(&comm_by_context, (uint64_t)last));
@@ -73,12 +74,28 @@ void comm_line_up(struct comm *comm)
 {
     const struct group *group = comm->group;
     int *tids = world_alloc((size_t)group->size * sizeof(*tids));
-    for (int rank = 0; rank < group->size; rank++)
-        tids[rank] = world.size > 1 ? port_tid(group->members[rank]) : 1; /* 0 would be no member */
+    for (int rank = 0; rank < group->size; rank++) {
+        tids[rank] = MAX_OF(port_tid(group->members[rank]), 1); /* 0 would be no member */
+        comm->spans_worlds |= group->members[rank] >= world.size;
+    }
     if (!line_up(&comm->line, tids, group->size))
         world_fail_for_memory();
     comm->position = line_position(&comm->line, group->rank);
     mem_free(tids);
+}
+
+static void mark_members(const struct group *group, bool *marks)
+{
+    for (int rank = 0; group && rank < group->size; rank++)
+        marks[group->members[rank]] = true;
+}
+
+void comms_mark_processes(bool *marks)
+{
+    MAP_EACH(const struct comm, comm, &comm_by_context) {
+        mark_members(comm->group, marks);
+        mark_members(comm->peers, marks);
+    }
 }
 
 void comm_release(struct comm *comm)

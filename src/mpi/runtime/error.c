@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 struct errhandler errors_are_fatal = {.object = OBJECT_STATIC(errors_are_fatal, OBJECT_ERRHANDLER)};
+struct errhandler errors_abort = {.object = OBJECT_STATIC(errors_abort, OBJECT_ERRHANDLER)};
 struct errhandler errors_return = {.object = OBJECT_STATIC(errors_return, OBJECT_ERRHANDLER)};
 
 static _Thread_local struct {
@@ -55,6 +56,11 @@ struct errhandler *errhandler_fatal(void)
 struct errhandler *errhandler_return(void)
 {
     return &errors_return;
+}
+
+bool errhandler_ends_run(const struct errhandler *handler)
+{
+    return handler == &errors_are_fatal || handler == &errors_abort;
 }
 
 /* Only the program's handlers are counted. */

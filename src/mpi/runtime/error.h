@@ -13,7 +13,7 @@ struct errhandler {
     void (*function)(void);
 };
 
-extern struct errhandler errors_are_fatal, errors_return;
+extern struct errhandler errors_are_fatal, errors_abort, errors_return;
 
 /* Describes the calling thread's error, without the name of the call. */
 __attribute__((format(printf, 1, 2))) void error_describe(const char *format, ...);
@@ -40,6 +40,9 @@ struct object *error_take_culprit(void);
 
 struct errhandler *errhandler_fatal(void);
 struct errhandler *errhandler_return(void);
+/* True for MPI_ERRORS_ARE_FATAL, and for MPI_ERRORS_ABORT, since the ranks of a launch fail
+ * together. */
+bool errhandler_ends_run(const struct errhandler *handler);
 void errhandler_hold(struct errhandler *handler);
 /* |handler| may be NULL. */
 void errhandler_release(struct errhandler *handler);

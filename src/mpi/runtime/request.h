@@ -19,7 +19,7 @@ enum request_kind {
 };
 
 /* The program's functions for a generalised request. The first three call |functions| in their
- * language. */
+ * language. A persistent collective call has only |release| and |state|. */
 struct request_hooks {
     int (*query)(const struct request_hooks *hooks, MPI_Status *status);
     int (*release)(const struct request_hooks *hooks);

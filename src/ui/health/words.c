@@ -66,6 +66,15 @@ bool want_is_in_team(struct facts *facts)
            (group && str_equal(group, facts_text(facts, "team", "")));
 }
 
+bool want_is_at_port(struct facts *facts)
+{
+    const double context = facts_number(facts, "context", 0);
+    if (context < PACKET_WAIT_FLAG || facts_text(facts, "from", NULL))
+        return false;
+    const char *call = packet_call_name(packet_wait_decode((uint32_t)context).call);
+    return call && str_equal(call, "MPI_Comm_accept");
+}
+
 void want_describe(struct facts *facts, char *text, size_t size_bytes)
 {
     const char *call = facts_text(facts, "call", NULL);

@@ -168,11 +168,8 @@ static void check_handlers(void)
     EXPECT(MPI_Wait(&request, MPI_STATUS_IGNORE) == MPI_ERR_TRUNCATE && blamed == copy);
 
     MPI_Comm joined;
-    const int errors = dup(STDERR_FILENO);
-    close(STDERR_FILENO); /* the first refusal is printed */
-    const int refusal = MPI_Comm_connect("port", MPI_INFO_NULL, 0, copy, &joined);
-    dup2(errors, STDERR_FILENO);
-    EXPECT(refusal == MPI_ERR_UNSUPPORTED_OPERATION && raised == refusal && blamed == copy);
+    EXPECT(MPI_Comm_connect("port", MPI_INFO_NULL, 0, copy, &joined) == MPI_ERR_PORT);
+    EXPECT(raised == MPI_ERR_PORT && blamed == copy);
 
     MPI_File file;
     MPI_File_create_errhandler(note_file_error, &handler);

@@ -76,10 +76,34 @@ static void compose_items(void *in, void *inout, int *count, MPI_Datatype *type)
     }
 }
 
-#define CALL(blocking, nonblocking, ...)                                                           \
+#define CALL_ONCE(blocking, nonblocking, ...)                                                      \
     (call.is_nonblocking                                                                           \
          ? (nonblocking(__VA_ARGS__, &call.request), MPI_Wait(&call.request, MPI_STATUS_IGNORE))   \
          : blocking(__VA_ARGS__))
+
+#ifdef PERSISTENT
+/* The first start has other data, so the second shows whatever a request has kept of them. */
+static void start_twice(void)
+{
+    static unsigned kept[ROOM];
+    const int length = 2 * (call.size < 4 ? 4 : call.size) * call.count;
+    for (int turn = 0; turn < 2; turn++) {
+        for (int i = 0; i < length; i++) {
+            kept[i] = turn == 0 ? to[i] : kept[i];
+            to[i] = turn == 0 ? 1 : kept[i];
+            from[i] ^= 0xff;
+        }
+        MPI_Start(&call.request);
+        MPI_Wait(&call.request, MPI_STATUS_IGNORE);
+    }
+    MPI_Request_free(&call.request);
+}
+
+#define CALL(blocking, nonblocking, ...)                                                           \
+    (blocking##_init(__VA_ARGS__, MPI_INFO_NULL, &call.request), start_twice())
+#else
+#define CALL CALL_ONCE
+#endif
 
 static const void *source(int may_be_in_place)
 {
@@ -267,7 +291,7 @@ static void replace_comm(int place)
     MPI_Comm made;
     int rank;
     if (call.variant % 3 == 0)
-        CALL(MPI_Comm_dup, MPI_Comm_idup, call.comm, &made);
+        CALL_ONCE(MPI_Comm_dup, MPI_Comm_idup, call.comm, &made);
     else if (call.variant % 3 == 1 || call.size == 1)
         MPI_Comm_split(call.comm, mix(call.rank, 0, 4) == 0, mix(call.rank, 1, 3), &made);
     else

@@ -304,6 +304,41 @@ static void scanned(void)
         poll(NULL, 0, 10);
 }
 
+/* Ranks may start persistent collective calls in different orders, and free their objects early. */
+static void persistent(void)
+{
+    int own[2] = {0}, sums[2], all[2];
+    MPI_Request requests[3];
+    MPI_Datatype type;
+    MPI_Comm comm;
+    MPI_Comm_dup(MPI_COMM_WORLD, &comm);
+    MPI_Comm_set_errhandler(comm, MPI_ERRORS_RETURN);
+    MPI_Type_dup(MPI_INT, &type);
+    EXPECT(MPI_Bcast_init(own, 1, MPI_INT, 7, comm, MPI_INFO_NULL, requests) == MPI_ERR_ROOT);
+    for (int i = 0; i < 2; i++) {
+        MPI_Allreduce(&own[i], &sums[i], 1, MPI_INT, MPI_SUM, comm);
+        MPI_Allreduce_init(&own[i], &sums[i], 1, MPI_INT, MPI_SUM, comm, MPI_INFO_NULL,
+                           &requests[i]);
+    }
+    MPI_Allgather_init(own, 1, type, all, 1, type, comm, MPI_INFO_NULL, &requests[2]);
+    MPI_Type_free(&type);
+    for (int turn = 1; turn < 4; turn++) {
+        own[0] = turn + rank;
+        own[1] = 100 * turn;
+        for (int i = 0; i < 3; i++)
+            MPI_Start(&requests[rank == 0 ? i : 2 - i]);
+        EXPECT(MPI_Start(requests) == MPI_ERR_REQUEST);
+        if (turn == 1)
+            MPI_Barrier(comm);
+        if (turn == 2)
+            MPI_Comm_free(&comm);
+        MPI_Waitall(3, requests, MPI_STATUSES_IGNORE);
+        EXPECT(sums[0] == 2 * turn + 1 && sums[1] == 200 * turn && all[1] == turn + 1);
+    }
+    for (int i = 0; i < 3; i++)
+        MPI_Request_free(&requests[i]);
+}
+
 /* mpi4py.futures ends in this way, also when it has spawned nothing. */
 static void disconnected(void)
 {
@@ -380,6 +415,7 @@ int main(int argc, char **argv)
                  {"deadlock", deadlock},
                  {"scanned", scanned},
                  {"disconnected", disconnected},
+                 {"persistent", persistent},
                  {"freed_in_messages", freed_in_messages},
                  {"freed_in_scan", freed_in_scan}};
     const int level = strcmp(argv[1], "threads") == 0 ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE;

@@ -22,7 +22,14 @@ MISTAKES = """
         if (!strcmp(argv[1], "session")) MPI_Session_init();
         if (!strcmp(argv[1], "ignored")) {
             MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
-            if (!MPI_Comm_join(0, &comm) || !MPI_Session_init()) return 1;
+            if (!MPI_Session_init() || !MPI_Session_init()) return 1;
+        }
+        if (!strcmp(argv[1], "abort")) {
+            MPI_Errhandler handler;
+            MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_ABORT);
+            MPI_Comm_get_errhandler(MPI_COMM_WORLD, &handler);
+            if (handler == MPI_ERRORS_ABORT && handler != MPI_ERRORS_ARE_FATAL)
+                MPI_Send(&number, 1, MPI_INT, 9, 0, MPI_COMM_WORLD);
         }
         if (!strcmp(argv[1], "own")) {
             MPI_Add_error_class(&number);
@@ -56,7 +63,8 @@ def test_the_calls_keep_their_books(built, part):
     ("late", 16, "MPI_Barrier", "after MPI_Finalize"),
     ("null", 5, "MPI_Barrier", "(MPI_ERR_COMM): the argument 'comm' is null"),
     ("window", 53, "MPI_Win_fence", "(MPI_ERR_WIN): the argument 'win' is null"),
-    ("join", 52, "MPI_Comm_join", "does not support dynamic processes"),
+    ("join", 52, "MPI_Comm_join", "Start it with `pvm mpirun -n 1`"),
+    ("abort", 6, "MPI_Send", "(MPI_ERR_RANK)"),
     ("tool", 52, "MPI_T_cvar_get_num", "does not support the tool interface"),
     ("session", 52, "MPI_Session_init", "does not support the calls of MPI 4"),
     ("own", 16, "MPI_Comm_call_errhandler", "the mesh is folded")])
@@ -66,9 +74,9 @@ def test_a_fatal_error_names_its_call_and_cause(built, mistake, status, call, ca
 
 def test_the_first_refusal_is_printed_once_also_if_errors_return(built):
     [line] = built.sh("./mistakes ignored").err.splitlines()
-    assert line.startswith("pvm: MPI_Comm_join failed in rank 0: PVM does not support dynamic")
+    assert line.startswith("pvm: MPI_Session_init failed in rank 0: PVM does not support")
     assert "another MPI" in line
-    assert len(built.sh("./mistakes join", status=52).err.splitlines()) == 1
+    assert len(built.sh("./mistakes session", status=52).err.splitlines()) == 1
 
 
 def test_a_profiler_sees_the_calls_of_the_program_and_no_others(built):

@@ -12,7 +12,8 @@ pytestmark = pytest.mark.newer
 REMOVED = r"MPI_(LB|UB|COMBINER_\w+_INTEGER|Address|Errhandler_(create|get|set)|" \
           r"Type_(extent|hindexed|hvector|lb|struct|ub))"
 NOT_IN_C = r"MPI_(INTEGER16|REAL2)"  # optional datatypes, which only Open MPI's mpif.h has
-MPI_4 = r"MPI_(\w+_[cC]|F08_status)\b"  # which Open MPI 4 lacks
+# Open MPI 4 lacks these.
+MPI_4 = r"MPI_(\w+_[cC]|F08_status|ERRORS_ABORT|(?!\w*[sS]end_|Recv_)\w+_init)\b"
 # Open MPI's internals, and the Fortran bindings of its extensions.
 PRIVATE = r"(?i)p?(mpix_.*(_|_f|_f08)|mpi[rou]\w*|mpiext\w*|mpi_conversion_fn_null_f)"
 
@@ -98,6 +99,7 @@ def test_the_constants_of_c_are_equal(vm, ours, theirs):
 def test_the_constants_of_fortran_are_equal(vm, ours, theirs):
     need("gfortran")
     names = re.findall(r"parameter \((\w+)=", (ours / "include/mpif.h").read_text())
+    names = [name for name in names if not re.fullmatch(MPI_4, name)]
     vm.write("constants.f90", "\n".join(
         ["include 'mpif.h'", *(f"print *, '{name}', {name}" for name in names), "end"]))
     wanted, found = (vm.sh(f"{mpifort} constants.f90 && ./a.out").out.split()

@@ -64,13 +64,15 @@ def test_generated_programs_agree_with_open_mpi(vm, ranks):
     assert expected.count("\n") == 25 * seeds
     for options in *HOSTS.values(), "--oversubscribe -x LD_PRELOAD=$PWD/forbid.so":
         vm.sh(f"pvm mpirun {options} {command}", out=expected)
+    vm.sh("pvm mpicc -DPERSISTENT drawn.c -o drawn")
+    vm.sh(f"pvm mpirun {HOSTS['three hosts']} {SCRUB} {command}", out=expected)
 
 
 @on_each_placement
 def test_modes_errors_probes_and_threads(vm, where):
     build(vm, "promises")
     vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered "
-          "disconnected")
+          "disconnected persistent")
     vm.sh(f"pvm mpirun {where} {SCRUB} -n 3 ./promises threads freed_in_messages freed_in_scan")
 
 
@@ -142,3 +144,4 @@ def test_a_deadlock_is_explained_by_ranks_calls_and_tags(vm):
     vm.write("go", "")
     done = vm.end(run, status=1, err="deadlock")
     assert "waits in MPI_Barrier for rank" in done.err
+    assert "each receive has its send" in done.err and "kill-on-bad-exit" not in done.err

@@ -160,6 +160,21 @@ bool folder_copies_open(struct launch *launch)
     return is_ready;
 }
 
+bool folder_copies_add_host(struct launch *launch, const char *name)
+{
+    struct strbuf entry = {0}, request = {0}, answer = {0};
+    text_addf(&entry, FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, name);
+    text_addf(&request, "prepare %s", name);
+    const bool is_ready = !launch->copies_folder ||
+                          strstr(strbuf_text(&launch->folders), entry.text) ||
+                          folder_client_ask(&client, request.text, &answer);
+    folder_answer_table(&answer, &launch->folders);
+    explain_failures(&answer);
+    strbuf_fini(&entry);
+    strbuf_fini(&request);
+    return is_ready;
+}
+
 static bool were_members_killed(const struct launch *launch, int status)
 {
     return (status != 0 || launch->end_signal) && launch->saver &&

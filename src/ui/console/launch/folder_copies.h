@@ -11,6 +11,8 @@
 void folder_copies_prepare(struct launch *launch);
 /* Gives each present host a copy unless it shares the folder, and sets |launch->folders|. */
 bool folder_copies_open(struct launch *launch);
+/* The same for the host |name|, on which tasks are to start while others run. */
+bool folder_copies_add_host(struct launch *launch, const char *name);
 /* Brings the changes back, when the tasks have ended with |status|. A lost copy is no failure if
  * the job restarts. Files that the tasks have shared may be one: console/launch/shared_files.h. */
 bool folder_copies_close(struct launch *launch, int status);

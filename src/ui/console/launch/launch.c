@@ -276,7 +276,8 @@ static int run_tasks(struct console *console, struct launch *launch, int count, 
     const int started = start_first_tasks(console, launch, tids);
     if (started == count && launch->checkpoint.restarts)
         job_hosts_note_lost(&launch->hosts);
-    if (started == count && (!launch->mpirun || mpirun_check_places(launch, tids)))
+    if (started == count &&
+        (!launch->mpirun || mpirun_check_places(launch, &launch->mpirun->hosts.mapping, tids)))
         return follow(console, launch, tids, count);
     const int error = started == count ? PvmHostFail : tids[started];
     launch->has_loss = launch->checkpoint.restarts && error == PvmHostFail;
@@ -393,12 +394,7 @@ void launch_fini(struct launch *launch)
     map_fini(&launch->used_hosts);
     strbuf_fini(&launch->job_options);
     strbuf_fini(&launch->rank_hosts);
-    ARRAY_EACH(part, launch->parts, launch->part_count) {
-        strbuf_fini(&part->variables);
-        strbuf_fini(&part->nodes);
-        mem_free(part->slots.items);
-    }
-    mem_free(launch->parts);
+    start_free_parts(launch->parts, launch->part_count);
     mem_free(launch->computers.items);
     mpirun_destroy(launch->mpirun);
 }

@@ -10,7 +10,6 @@
 #include "console/launch/detach.h"
 #include "console/launch/options.h"
 #include "console/mpirun/parameter_files.h"
-#include "console/launch/rank_hosts.h"
 #include "console/mpirun/parameters.h"
 #include "publish/host_table.h"
 #include "settings/settings.h"
@@ -22,13 +21,6 @@
 #include <unistd.h>
 
 extern char **environ;
-
-struct mpirun {
-    struct mpirun_command command;
-    struct strbuf parameters; /* from all sources */
-    struct rank_hosts hosts;
-    char count[16]; /* for |launch->count| */
-};
 
 /* ---- the command line ---- */
 
@@ -85,8 +77,7 @@ static const char *find_conflict(const struct launch *launch)
     return NULL;
 }
 
-/* As in Open MPI, a name is sought along --path and PATH, and last in the working directory. */
-static void find_program(const struct mpirun_program *program, char path[SPAWN_WHERE_BYTES_MAX])
+void mpirun_find_program(const struct mpirun_program *program, char path[SPAWN_WHERE_BYTES_MAX])
 {
     const char *word = *program->argv.words;
     const bool has_slash = strchr(word, '/') != NULL;
@@ -110,7 +101,7 @@ static void make_parts(struct launch *launch, struct mpirun *mpirun)
     launch->parts = allocate(mpirun->command.count, sizeof(*launch->parts));
     ARRAY_EACH(program, mpirun->command.programs, mpirun->command.count) {
         struct launch_part *part = &launch->parts[launch->part_count++];
-        find_program(program, part->program);
+        mpirun_find_program(program, part->program);
         part->argv = program->argv.words + 1;
         part->directory = program->directory;
         part->count = program->count;
@@ -242,11 +233,16 @@ bool mpirun_take_hosts(struct launch *launch)
 
 /* ---- places ---- */
 
-static bool has_remote_ranks(const struct rank_hosts *hosts)
+static bool is_remote(const struct computer *computer)
 {
-    for (uint32_t rank = 0; rank < hosts->mapping.size; rank++) {
-        const struct computer *computer = rank_computer(hosts, rank);
-        if (!computer->is_local || computer->is_cluster)
+    return !computer->is_local || computer->is_cluster;
+}
+
+/* Ranks may be spawned on the slots that the first ones leave free. */
+static bool has_remote_slots(const struct rank_hosts *hosts)
+{
+    for (size_t i = 0; i < hosts->count; i++) {
+        if (hosts->slots[i] > 0 && is_remote(&hosts->computers[i]))
             return true;
     }
     return false;
@@ -272,17 +268,15 @@ static void show_map(const struct rank_hosts *hosts)
     fflush(stdout);
 }
 
-static void note_rank(struct launch *launch, struct launch_part *part,
-                      const struct rank_hosts *hosts, uint32_t rank)
+void mpirun_note_rank(const struct launch *launch, struct launch_part *part,
+                      struct spans *computers, size_t index)
 {
-    const struct computer *computer = rank_computer(hosts, rank);
-    const uint32_t number = (uint32_t)hosts->mapping.computers[rank] + 1;
+    const struct rank_hosts *hosts = &launch->mpirun->hosts;
+    const struct computer *computer = &hosts->computers[index];
     spans_add(&part->slots, (uint32_t)computer->host_tid, 1);
-    spans_add(&launch->computers, computer->is_cluster ? 0 : number, 1);
+    spans_add(computers, computer->is_cluster ? 0 : (uint32_t)index + 1, 1);
     if (hosts->job.count > 0)
         words_add(&part->nodes, computer->is_node ? computer->name : "");
-    if (computer->is_cluster) /* Slurm may give it a node of its own */
-        launch->computer_count++;
 }
 
 static void note_places(struct launch *launch, const struct rank_hosts *hosts)
@@ -295,8 +289,11 @@ static void note_places(struct launch *launch, const struct rank_hosts *hosts)
         struct launch_part *part = &launch->parts[i];
         part->count = hosts->requests[i].count;
         part->slots.count = part->nodes.length = 0;
+        text_addf(&part->variables, "OMPI_UNIVERSE_SIZE=%u%c", rank_hosts_universe(hosts), 0);
         for (const uint32_t end = rank + part->count; rank < end; rank++) {
-            note_rank(launch, part, hosts, rank);
+            mpirun_note_rank(launch, part, &launch->computers, hosts->mapping.computers[rank]);
+            if (rank_computer(hosts, rank)->is_cluster) /* Slurm may give it a node of its own */
+                launch->computer_count++;
             set_add(&used, (uint32_t)rank_computer(hosts, rank)->host_tid);
         }
     }
@@ -322,7 +319,7 @@ int mpirun_place(struct launch *launch)
         return 0;
     note_places(launch, &mpirun->hosts);
     detach_register(launch);
-    if (!launch->copies_folder && has_remote_ranks(&mpirun->hosts))
+    if (!launch->copies_folder && has_remote_slots(&mpirun->hosts))
         launch->copies_folder = launch->is_copy_implied = true;
     if (!launch->copies_folder && !check_directories(&mpirun->command))
         return 0;
@@ -340,11 +337,12 @@ bool mpirun_place_again(struct launch *launch)
     return true;
 }
 
-bool mpirun_check_places(const struct launch *launch, const int *tids)
+bool mpirun_check_places(const struct launch *launch, const struct mapping *mapping,
+                         const int *tids)
 {
-    const struct mpirun *mpirun = launch->mpirun;
-    for (uint32_t rank = 0; rank < mpirun->hosts.mapping.size; rank++) {
-        const struct computer *computer = rank_computer(&mpirun->hosts, rank);
+    for (uint32_t rank = 0; rank < mapping->size; rank++) {
+        const struct computer *computer =
+            &launch->mpirun->hosts.computers[mapping->computers[rank]];
         if (pvm_tidtohost(tids[rank]) != computer->host_tid) {
             out_explain("%s did not start rank %u, so none runs; %stest it with `pvm check %s`",
                         computer->name, rank,

@@ -22,7 +22,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-enum { LABEL_BYTES = 24, NODE_BYTES = 256, GROUP_SHOWN_BYTES = 256 };
+enum { LABEL_BYTES = 32, NODE_BYTES = 256, GROUP_SHOWN_BYTES = 256 };
 
 static int daemon_of(int tid)
 {
@@ -67,12 +67,28 @@ void owned_init(struct owned *owned, struct console *console, struct launch *lau
                             .count = count,
                             .first_tids = tids,
                             .first_tid = tids[0]};
+    owned_add(owned, 0, tids, count);
+}
+
+void owned_add(struct owned *owned, int world, const int *tids, int count)
+{
     for (int i = 0; i < count; i++) {
         struct owned_task *task = task_of(owned, tids[i]);
         if (task) {
             task->index = i;
+            task->world = world;
             await_task(owned, task);
         }
+    }
+}
+
+void owned_withdraw(struct owned *owned, const int *tids, int count)
+{
+    ARRAY_EACH(tid, tids, count) {
+        struct owned_task *task = task_of(owned, *tid);
+        if (task)
+            task->is_replaced = true;
+        pvm_sendsig(*tid, SIGKILL);
     }
 }
 
@@ -80,6 +96,11 @@ const char *owned_name(const struct owned *owned, const struct owned_task *task,
                        char name[OWNED_NAME_BYTES])
 {
     const char *place = task->node ? task->node : notice_host_name(owned->console, task->tid);
+    if (task->world > 0) {
+        str_format(name, OWNED_NAME_BYTES, "rank %d of spawn %d%s%s", task->index, task->world,
+                   *place ? " on " : "", place);
+        return name;
+    }
     if (owned->launch->has_ranks && task->index >= 0) {
         str_format(name, OWNED_NAME_BYTES, "rank %d%s%s", task->index, *place ? " on " : "", place);
         return name;
@@ -108,11 +129,14 @@ static const char *label_of(const struct owned *owned, const struct owned_task *
     if (!owned->launch->has_labels)
         return "";
     if (owned->launch->has_tags && task->index >= 0) {
-        str_format(label, LABEL_BYTES, "[1,%d]<%s>:", task->index, is_error ? "stderr" : "stdout");
+        str_format(label, LABEL_BYTES, "[%d,%d]<%s>:", task->world + 1, task->index,
+                   is_error ? "stderr" : "stdout");
         return label;
     }
     const int width = (int)str_format(label, LABEL_BYTES, "%d", owned->count - 1);
-    if (task->index >= 0)
+    if (task->world > 0)
+        str_format(label, LABEL_BYTES, "%d.%d: ", task->world, task->index);
+    else if (task->index >= 0)
         str_format(label, LABEL_BYTES, "%*d: ", width, task->index);
     else
         str_format(label, LABEL_BYTES, "t%x: ", (unsigned)task->tid);

@@ -18,6 +18,7 @@ enum { OWNED_STREAMS = 2, OWNED_NAME_BYTES = VERDICT_NAME_BYTES };
 struct owned_task {
     int tid;
     int index; /* -1 = a descendant */
+    int world; /* 0, or the number of the MPI_Comm_spawn() in which it has that index */
     bool is_awaited;
     bool is_announced; /* by its parent's daemon, which may be later than its end */
     bool is_plain;     /* a tasker has started it */
@@ -67,6 +68,10 @@ struct owned {
 /* |tids| becomes |first_tids|. */
 void owned_init(struct owned *owned, struct console *console, struct launch *launch, int *tids,
                 int count);
+/* Adds the tasks that the console has started later, as the ranks of |world|. */
+void owned_add(struct owned *owned, int world, const int *tids, int count);
+/* Kills such tasks, whose ends are then no failures. */
+void owned_withdraw(struct owned *owned, const int *tids, int count);
 /* Writes what is still held. */
 void owned_fini(struct owned *owned);
 /* Handles the message in the active receive buffer. */

@@ -54,8 +54,7 @@ static bool explain_error(struct strbuf *error)
 
 /* ---- names ---- */
 
-/* As in Open MPI, north and north.example.org are one computer. */
-static bool is_same_name(const char *a, const char *b)
+bool rank_hosts_is_same_name(const char *a, const char *b)
 {
     const size_t length = MIN_OF(strlen(a), strlen(b));
     const char *rest = a[length] ? a + length : b + length;
@@ -67,8 +66,8 @@ static bool is_own_name(const char *name)
     char own[SLURM_NAME_BYTES * 2] = "";
     const char *node = getenv("SLURMD_NODENAME");
     gethostname(own, sizeof(own) - 1);
-    return is_one_of(name, NAMES("localhost", "127.0.0.1", "::1")) || is_same_name(name, own) ||
-           (node && str_equal(name, node));
+    return is_one_of(name, NAMES("localhost", "127.0.0.1", "::1")) ||
+           rank_hosts_is_same_name(name, own) || (node && str_equal(name, node));
 }
 
 /* A login or a port would lead elsewhere. */
@@ -82,7 +81,8 @@ static const struct slurm_node *find_node(const struct slurm_job *job,
 {
     const bool is_own = is_own_computer(entry);
     ARRAY_EACH(node, job->nodes, job->count) {
-        if (is_own ? is_own_name(node->name) : is_same_name(node->name, entry->name.text))
+        if (is_own ? is_own_name(node->name)
+                   : rank_hosts_is_same_name(node->name, entry->name.text))
             return node;
     }
     return NULL;
@@ -360,6 +360,10 @@ static void map_ranks(struct rank_hosts *hosts, const struct map_policy *policy,
     mem_free(hosts->mapping.computers);
     mapping_make(&hosts->mapping, policy, hosts->requests, hosts->request_count, hosts->computers,
                  hosts->count, error);
+    mem_free(hosts->slots);
+    hosts->slots = allocate(hosts->count + 1, sizeof(*hosts->slots));
+    mapping_count_slots(hosts->slots, policy, hosts->requests, hosts->request_count,
+                        hosts->computers, hosts->count);
 }
 
 bool rank_hosts_place(struct rank_hosts *hosts, const struct map_policy *policy,
@@ -389,6 +393,14 @@ bool rank_hosts_place_again(struct rank_hosts *hosts, const struct map_policy *p
     return explain_error(&error);
 }
 
+uint32_t rank_hosts_universe(const struct rank_hosts *hosts)
+{
+    uint64_t sum = 0;
+    ARRAY_EACH(slots, hosts->slots, hosts->count)
+        sum += *slots < RANK_COUNT_MAX ? *slots : 0;
+    return MAX_OF((uint32_t)MIN_OF(sum, RANK_COUNT_MAX), hosts->mapping.size);
+}
+
 void rank_hosts_fini(struct rank_hosts *hosts)
 {
     ARRAY_EACH(request, hosts->requests, hosts->request_count) {
@@ -399,5 +411,6 @@ void rank_hosts_fini(struct rank_hosts *hosts)
     slurm_job_fini(&hosts->job);
     mem_free(hosts->computers);
     mem_free(hosts->mapping.computers);
+    mem_free(hosts->slots);
     arena_fini(&hosts->names);
 }

@@ -21,6 +21,7 @@ struct rank_hosts {
     struct computer *computers;
     size_t count, capacity;
     struct mapping mapping;
+    uint32_t *slots; /* by computer, as from mapping_count_slots() */
     struct arena names;
 };
 
@@ -34,6 +35,10 @@ bool rank_hosts_place(struct rank_hosts *hosts, const struct map_policy *policy,
                       const struct host_list *list);
 /* For a restart: places the same number of ranks on the hosts that are present now. */
 bool rank_hosts_place_again(struct rank_hosts *hosts, const struct map_policy *policy);
+/* The value of MPI_UNIVERSE_SIZE: the slots, or the first ranks if these are more. */
+uint32_t rank_hosts_universe(const struct rank_hosts *hosts);
+/* As in Open MPI, north and north.example.org are one computer. */
+bool rank_hosts_is_same_name(const char *a, const char *b);
 void rank_hosts_fini(struct rank_hosts *hosts);
 
 static inline const struct computer *rank_computer(const struct rank_hosts *hosts, uint32_t rank)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Follows the ranks of `pvm mpirun` from MPI_Init() to MPI_Finalize(), by the protocol of
- * base/ranks.h. A rank that breaks off in between becomes a failure in the verdict of the run. The
- * calls do nothing for `pvm -np`. */
+ * base/ranks.h, and starts those that they spawn. A rank that breaks off in between becomes a
+ * failure in the verdict of the run. The calls do nothing for `pvm -np`. */
 #ifndef CONSOLE_LAUNCH_RANKS_H
 #define CONSOLE_LAUNCH_RANKS_H
 

@@ -2,6 +2,7 @@
 /* Each part is one spawn, whose record (wire/caller.h) makes the console the owner of the tasks. */
 #include "console/launch/start.h"
 
+#include "base/each.h"
 #include "base/mem.h"
 #include "base/owner.h"
 #include "base/program.h"
@@ -165,4 +166,14 @@ int start_more_tasks(const struct console *console, const struct launch *launch,
                      const struct start *start, int *tids)
 {
     return spawn_parts(console, launch, start, (struct wire_caller){0}, tids);
+}
+
+void start_free_parts(struct launch_part *parts, size_t count)
+{
+    ARRAY_EACH(part, parts, count) {
+        strbuf_fini(&part->variables);
+        strbuf_fini(&part->nodes);
+        mem_free(part->slots.items);
+    }
+    mem_free(parts);
 }

@@ -19,6 +19,8 @@ int start_first_tasks(const struct console *console, struct launch *launch, int 
 /* Starts further tasks beside those. They get no standard input. */
 int start_more_tasks(const struct console *console, const struct launch *launch,
                      const struct start *start, int *tids);
+/* Frees the array, and what its parts hold. */
+void start_free_parts(struct launch_part *parts, size_t count);
 
 /* These print why a program cannot start: its file is not executable, or its name is a command. */
 void start_explain_unfit(const char *path);

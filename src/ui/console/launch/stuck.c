@@ -11,6 +11,8 @@
 #include "system/clock.h"
 #include "wire/tid.h"
 
+#include <string.h>
+
 enum { NAMED_MAX = 8, WAIT_BYTES = 512 };
 
 struct waits {
@@ -51,7 +53,7 @@ static bool waits_for_ever(const struct owned *owned, struct facts *facts, doubl
     return str_equal(facts_text(facts, "state", ""), "waits") &&
            facts_number(facts, "for", 0) >= least_s && facts_number(facts, "left", -1) < 0 &&
            facts_number(facts, "notices", 0) < 1 && depends_on_tasks(facts) &&
-           !waits_for_outsider(owned, facts);
+           !waits_for_outsider(owned, facts) && !want_is_at_port(facts);
 }
 
 static double now_s(void)
@@ -69,6 +71,17 @@ static void keep_answer(struct waits *waits, int tid, double asked_s, const char
     waits_take(&waits->seen, task, report, now_s());
 }
 
+/* A rank knows those of other worlds only by their tids. */
+static void name_other_world(const struct owned *owned, const struct owned_task *task, int from,
+                             char wait[WAIT_BYTES])
+{
+    char name[OWNED_NAME_BYTES];
+    const struct owned_task *other = map_get(&owned->tasks, (uint32_t)from);
+    const size_t used = strlen(wait);
+    if (other && other->world != task->world)
+        str_format(wait + used, WAIT_BYTES - used, " (%s)", owned_name(owned, other, name));
+}
+
 /* The report has a record for each thread that waits. */
 static bool is_stuck(const struct owned *owned, const struct owned_task *task, double least_s,
                      struct waits *waits)
@@ -84,6 +97,7 @@ static bool is_stuck(const struct owned *owned, const struct owned_task *task, d
         if (!is_waiting)
             break;
         want_describe(&facts, waits->last, WAIT_BYTES);
+        name_other_world(owned, task, facts_tid(&facts, "from"), waits->last);
         waits->is_open |= !facts_text(&facts, "from", NULL) && !want_is_in_team(&facts);
     }
     return is_waiting;
@@ -214,6 +228,16 @@ static const char *find_suspicion(const struct owned *owned, const struct waits 
     return found;
 }
 
+static const char *find_remedy(const struct owned *owned)
+{
+    if (owned->launch->has_ranks)
+        return "check that each receive has its send, and that all ranks make the same collective "
+               "calls";
+    if (owned->teams.count > 0)
+        return "all members must make the same calls";
+    return "send them what they wait for, or give --kill-on-bad-exit=0 if they are servers";
+}
+
 static bool explain_without_failure(struct owned *owned, const struct waits *waits)
 {
     char text[WAIT_BYTES];
@@ -222,10 +246,7 @@ static bool explain_without_failure(struct owned *owned, const struct waits *wai
         return false;
     const bool is_certain = !waits->is_open && have_all_arrived(owned, waits) && are_passive(owned);
     if (is_certain)
-        out_explain("%s for ever, so they are ended; %s%s", state,
-                    owned->teams.count > 0 ? "all members must make the same calls"
-                                           : "send them what they wait for, or give "
-                                             "--kill-on-bad-exit=0 if they are servers",
+        out_explain("%s for ever, so they are ended; %s%s", state, find_remedy(owned),
                     strbuf_text(&waits->list));
     else if (!owned->has_told_waits)
         out_explain("%s; they are not ended, because another program or a thread may wake them; if "

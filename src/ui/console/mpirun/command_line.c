@@ -97,6 +97,12 @@ static void take_binding(struct parser *parser)
     parser->command->binding = parser->values[0];
 }
 
+/* The virtual machine is the server, whichever the option names. */
+static void take_name_server(struct parser *parser)
+{
+    parser->command->shares_names = true;
+}
+
 static void take_input(struct parser *parser)
 {
     parser->command->has_no_input = str_equal(parser->values[0], "none");

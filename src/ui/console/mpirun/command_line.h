@@ -33,6 +33,7 @@ struct mpirun_command {
     bool has_map_by;
     bool stays_local; /* without named hosts, also in a Slurm job */
     bool allows_root, tags_output, merges_errors, has_no_input, shows_map;
+    bool shares_names; /* of MPI_Publish_name(), with the other runs in the virtual machine */
     bool wants_help, wants_version;
 };
 

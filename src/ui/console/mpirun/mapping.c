@@ -344,3 +344,17 @@ int mapping_make(struct mapping *mapping, const struct map_policy *policy,
     mem_free(mapper.all.items);
     return text_status(error);
 }
+
+void mapping_count_slots(uint32_t *slots, const struct map_policy *policy,
+                         const struct map_request *requests, size_t request_count,
+                         const struct computer *computers, size_t computer_count)
+{
+    struct mapper mapper = {
+        .policy = policy, .computers = computers, .computer_count = computer_count};
+    mapper.all = targets_create(&mapper);
+    list_all(&mapper, requests, request_count);
+    memset(slots, 0, computer_count * sizeof(*slots));
+    ARRAY_EACH(target, mapper.all.items, mapper.all.count)
+        slots[target->computer] = target->slots;
+    mem_free(mapper.all.items);
+}

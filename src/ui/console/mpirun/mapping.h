@@ -36,5 +36,10 @@ struct mapping {
 int mapping_make(struct mapping *mapping, const struct map_policy *policy,
                  struct map_request *requests, size_t request_count,
                  const struct computer *computers, size_t computer_count, struct strbuf *error);
+/* Sets |slots|, by computer, for the same arguments. A computer that gets no ranks has 0, and a
+ * cluster without a fixed number RANK_COUNT_MAX. */
+void mapping_count_slots(uint32_t *slots, const struct map_policy *policy,
+                         const struct map_request *requests, size_t request_count,
+                         const struct computer *computers, size_t computer_count);
 
 #endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Two processes that have no communicator in common *meet*, and can then trade bytes. One waits at
+ * a *door* of its own, and the other knocks there. */
+#ifndef RUNTIME_MEETING_H
+#define RUNTIME_MEETING_H
+
+#include "runtime/message.h"
+
+/* At this door rank 0 of a spawned world waits for its parent. */
+constexpr int DOOR_FOR_PARENT = 3;
+
+/* The envelopes of the messages to the other process, and from it. */
+struct meeting {
+    struct envelope to, from;
+};
+
+/* Returns a door that this process has not used yet. */
+int meeting_new_door(void);
+/* Waits for a knock of a process that still runs. */
+struct meeting meeting_accept(int door);
+/* Knocks, and waits until |host| accepts. Unless |mailbox| is NULL, it gives up and returns false
+ * when runtime/mailbox.h no longer has that entry. */
+bool meeting_connect(const struct process_name *host, int door, const char *mailbox,
+                     struct meeting *meeting);
+/* Sends |own|, and receives |other|. Returns false if that message has another length. */
+bool meeting_trade(const struct meeting *meeting, const void *own, size_t own_bytes, void *other,
+                   size_t other_bytes);
+
+#endif
