@@ -100,6 +100,7 @@ def test_mpi_libraries_need_no_more_than_that_and_are_among_the_agents(trees, pr
     companions = [path.name for path in folder.glob("libmpi_*.so.40")]
     for name in "libmpi.so.40", "libpvm-rank.so", "libpvm-opens.so", *companions, *stubs:
         said = sh(f"readelf -dV {folder}/{name} {agents}/{name}")
+        said = re.sub(r"Version (symbols|definition) section.*?(\n\n|$)", "", said, flags=re.S)
         assert all(int(minor) <= 17 for minor in re.findall(r"GLIBC_2\.(\d+)", said)), said
         assert not re.search(r"PATH.*[\[:]/|NEEDED.*(/|crypto|libgfortran)", said), said
 

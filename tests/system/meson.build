@@ -62,7 +62,7 @@ if is_variable('pvm3_dep')
                                       gnu_symbol_visibility: 'default',
                                       override_options: unsanitized)
   endif
-  if platform == 'linux' and is_variable('run_dep')
+  if have_recorder and is_variable('run_dep')
     system_programs += executable('watched', 'watch/watched.c', dependencies: [run_dep, o0])
   endif
   if have_pvmd

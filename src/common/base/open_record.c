@@ -80,11 +80,10 @@ static size_t head_bytes(const struct open_record *record)
     return sizeof(struct open_entry) + sizeof(uint32_t) * OPEN_CLOCKS * record->site_count;
 }
 
-/* It takes eight bytes at a time, since base/hash.h would cost a good part of a system call. */
-static uint32_t hash_name(const char *name, size_t length)
+uint64_t open_record_hash(uint64_t seed, const char *name, size_t length)
 {
     constexpr uint64_t odd = 0x9e3779b97f4a7c15;
-    uint64_t hash = length, word = 0;
+    uint64_t hash = (seed ^ length << 48) * odd, word = 0;
     for (; length >= sizeof(word); name += sizeof(word), length -= sizeof(word)) {
         __builtin_memcpy(&word, name, sizeof(word));
         hash = (hash ^ word) * odd;
@@ -93,7 +92,8 @@ static uint32_t hash_name(const char *name, size_t length)
     for (word = 0; length > 0; length--)
         word = word << 8 | (unsigned char)*name++;
     hash = (hash ^ word) * odd;
-    return (uint32_t)((hash ^ hash >> 32) * odd >> 32);
+    hash = (hash ^ hash >> 32) * odd;
+    return hash ^ hash >> 32;
 }
 
 /* Returns nullptr unless a whole entry is at the offset |at|, and ends before |end|. */
@@ -135,7 +135,7 @@ struct search {
 
 static struct search begin_search(const struct open_record *record, const char *name, size_t length)
 {
-    const uint32_t hash = hash_name(name, length);
+    const uint32_t hash = (uint32_t)open_record_hash(0, name, length);
     return (struct search){name, length, hash, hash / OPEN_RECORD_ROOTS,
                            (_Atomic uint32_t *)&record->roots[hash % OPEN_RECORD_ROOTS]};
 }

@@ -246,6 +246,8 @@ enum open_event {
     OPEN_EVENTS
 };
 
+/* It takes eight bytes at a time, since base/hash.h would cost a good part of a system call. */
+uint64_t open_record_hash(uint64_t seed, const char *name, size_t length);
 /* Returns the entry of the |length| bytes at |name|, and adds it if necessary. Readers do not see
  * it before its first event. Returns nullptr if that needs a greater |capacity_bytes|, or more of
  * the record than the caller's |mapped_bytes|. */

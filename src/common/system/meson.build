@@ -5,7 +5,7 @@ system_needs = ['affinity', 'alarm', 'allocator', 'allowance', 'caches', 'captur
   'passing', 'peer', 'proctable', 'rand', 'scheduling', 'self', 'signals', 'start', 'tcp', 'traits',
   'waitset', 'wakeup', 'word', 'freed', 'netif', 'step', 'mapped_file',
   'changes', 'file', 'filesystem', 'folder_mark', 'open_file', 'own_files', 'private_mount', 'walk',
-  'peer_memory', 'record_file', 'open_attach']
+  'peer_memory', 'record_file']
 
 is_on_linux = host_machine.system() == 'linux'
 system_sources = []
@@ -30,10 +30,17 @@ foreach file : ['closing.c', 'memory_use.c', 'peer_pid.c', 'proc_files.c']
 endforeach
 if platform == 'linux'
   system_sources += files('linux/scope.c')
-  # The parts of open_hook.h that the library and the watcher share.
+endif
+# The recorder of open_hook.h. Its library, in src/mpi, shares |open_sources| with the watcher.
+have_recorder = platform == 'linux' and cc.sizeof('void *') == 8
+posix_sources += files('posix/open_attach.c')
+if have_recorder
   open_sources = files('linux/open_calls.c', 'linux/open_names.c', 'linux/open_notes.c',
                        'linux/open_program.c', 'linux/open_view.c')
-  system_sources += [open_sources, files('linux/open_watched.c', 'linux/open_watcher.c')]
+  system_sources += open_sources + files('linux/open_attach.c', 'linux/open_watched.c',
+                                         'linux/open_watcher.c')
+else
+  system_sources += files('posix/open_attach.c')
 endif
 # The libraries of load_hook.h. Before glibc 2.34, dlsym() is in libdl. dlopen() needs a tail call.
 if platform == 'linux'

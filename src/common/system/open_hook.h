@@ -5,7 +5,8 @@
  *
  * Most programs preload the library OPEN_HOOK, which is installed beside PVM's MPI libraries. It
  * stands in for the C library's calls that take a path, and so sees C, C++, Fortran, Rust, Python
- * and their libraries. It puts itself back into an environment that has lost it.
+ * and their libraries. It takes itself out of LD_PRELOAD, so that the program neither sees it nor
+ * sends it to other computers, and puts itself back at each exec, whatever the environment.
  *
  * Static, Go and 32-bit programs would bypass or refuse it. These start as
  *     HELPER --watch-program RECORD TURN FILE ARGV0 ARGUMENT...
@@ -13,14 +14,14 @@
  * *watcher*, notes each call and lets it go on. It ends with the last of the program's descendants.
  *
  * These are left out:
- *   - /proc, /sys, /dev, and Python's __pycache__;
+ *   - /proc, /sys, /dev, and Python's __pycache__, where a read counts for the module's source;
  *   - misses in the system's directories, such as /usr and /etc;
  *   - hits on root's files outside the home, except on programs that are executed, and on the
  *     top-level modules of site-packages and dist-packages. For root itself, only the files in the
  *     system's directories count as such.
  *
  * Neither way sees io_uring, and the library does not see a system call in assembly language.
- * Only linux/ has a recorder.
+ * Only 64-bit Linux has a recorder.
  */
 #ifndef SYSTEM_OPEN_HOOK_H
 #define SYSTEM_OPEN_HOOK_H
@@ -30,7 +31,7 @@
 #define OPEN_HOOK "libpvm-opens.so"
 #define OPEN_HOOK_OPTION "--watch-program"
 #define OPEN_WATCHER_NAME "pvm-watcher" /* as `ps` shows it */
-/* The record's |turn|. After a "-", the library removes its variables from the program's sight. */
+/* The record's |turn|. A "-" before it has the library hide this variable and the record's. */
 #define OPEN_HOOK_TURN "PVMFOLDERTURN"
 #define OPEN_HOOK_ASAN_OPTION "verify_asan_link_order=0"
 /* The library's `bool (bool is_paused)`, for the calling thread. It returns the old state. */

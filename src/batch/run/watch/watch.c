@@ -30,25 +30,35 @@ bool watch_is_supported(void)
 
 /* ---- the recorder's files ---- */
 
-/* LD_PRELOAD cannot name a path with a blank or a colon. */
 static bool find_library_beside(const char *file, const char *way, char real[PATH_BYTES])
 {
     char path[PATH_BYTES];
     path_format(path, "%.*s%s" RANKS_LIBRARIES "/" OPEN_HOOK, (int)(program_last_name(file) - file),
                 file, way);
-    return *file == '/' && realpath(path, real) && !strpbrk(real, " :");
+    return *file == '/' && realpath(path, real);
 }
 
-/* The last place is that in a bundle. */
-static void find_recorder(struct open_record *record)
+static const char *link_path(const struct watch *watch, char path[PATH_BYTES])
 {
-    char path[PATH_BYTES];
+    return path_format(path, "%s.so", watch->path);
+}
+
+/* The last place is that in a bundle. LD_PRELOAD cannot name a path with a blank or a colon, so
+ * such a library gets a link beside the record. */
+static void find_recorder(const struct watch *watch)
+{
+    char path[PATH_BYTES], link[PATH_BYTES];
+    struct open_record *record = watch->record;
     const char *library = self_library(pvm_version());
     self_program(record->helper, sizeof(record->helper));
-    if ((library && find_library_beside(library, "", path)) ||
-        find_library_beside(record->helper, "../lib/", path) ||
-        find_library_beside(record->helper, "lib/", path))
+    if (!(library && find_library_beside(library, "", path)) &&
+        !find_library_beside(record->helper, "../lib/", path) &&
+        !find_library_beside(record->helper, "lib/", path))
+        return;
+    if (!strpbrk(path, " :"))
         str_copy(record->library, sizeof(record->library), path);
+    else if (!strpbrk(link_path(watch, link), " :") && symlink(path, link) == 0)
+        str_copy(record->library, sizeof(record->library), link);
 }
 
 /* ---- the record ---- */
@@ -128,7 +138,7 @@ int watch_open(struct watch *watch, const struct watch_plan *plan)
     record->is_of_root = geteuid() == 0;
     set_directory(record, plan->directory, plan->seen);
     copy_directory(record->home, sizeof(record->home), home && *home == '/' ? home : "");
-    find_recorder(record);
+    find_recorder(watch);
     record->wants_hook = !plan->only_signs_in;
     return 0;
 }
@@ -152,11 +162,14 @@ static void drop_start(struct watch *watch)
 
 void watch_close(struct watch *watch)
 {
+    char link[PATH_BYTES];
     if (!watch->record)
         return;
     if (watch->is_maker) {
         watch->record->turn++;
         unlink(watch->path);
+        if (str_equal(watch->record->library, link_path(watch, link)))
+            unlink(link);
     }
     record_file_unmap(watch->record, watch->mapped_bytes);
     drop_start(watch);
@@ -246,8 +259,8 @@ const struct open_record *watch_read(struct watch *watch)
 void watch_explain_gap(uint32_t gap, const char *program, struct strbuf *text)
 {
     static const char *const causes[OPEN_GAPS] = {
-        [OPEN_GAP_NO_RECORDER] = "could not reach PVM's recorder " OPEN_HOOK ", which is missing, "
-                                 "outside its container, or has a blank or colon in its path",
+        [OPEN_GAP_NO_RECORDER] = "could not reach PVM's recorder " OPEN_HOOK
+                                 ", which is missing, or outside its container",
         [OPEN_GAP_NO_SECCOMP] = "is a static, Go or 32-bit program, and watching it needs "
                                 "seccomp's user notification (Linux 5.8)",
         [OPEN_GAP_SETUID] = "is a setuid program, which cannot be watched",
@@ -257,7 +270,7 @@ void watch_explain_gap(uint32_t gap, const char *program, struct strbuf *text)
                              "PVM_TMP, `ulimit -f` or `ulimit -n`",
         [OPEN_GAP_NO_MEMORY] = "had no memory for the record of its files, as with `ulimit -v`",
         [OPEN_GAP_TOO_MANY] = "used more files than the record can hold",
-        [OPEN_GAP_REMOVED] = "was removed, which is the record of the files that were used"};
+        [OPEN_GAP_REMOVED] = "was the record of the files that are used, and has been removed"};
     const char *cause = gap < OPEN_GAPS ? causes[gap] : nullptr;
     text_addf(text, "%s %s", *program ? program : "a program",
               cause ? cause : "could not be watched");

@@ -4,6 +4,7 @@
 
 #include "base/map.h"
 #include "base/str.h"
+#include "system/open_hook.h"
 #include "system/proctable.h"
 
 #include <signal.h>
@@ -50,13 +51,14 @@ static void take_session(void *context, pid_t pid)
         search->session = getsid(pid);
 }
 
-/* Children in our own session are helpers of os/spill.h. */
+/* Children in our own session are helpers of os/spill.h. A watcher ends with its programs. */
 static void look_at_child(void *context, pid_t pid)
 {
     const struct search *search = context;
     struct process process;
     if (search->session <= 0 && pid != search->except && proctable_read(pid, &process) &&
-        process.parent == getpid() && process.state != 'Z' && getsid(pid) != getsid(0))
+        process.parent == getpid() && process.state != 'Z' && getsid(pid) != getsid(0) &&
+        !str_equal(process.name, OPEN_WATCHER_NAME))
         take_session(context, pid);
 }
 

@@ -4,6 +4,7 @@
 #undef _FILE_OFFSET_BITS
 #undef _TIME_BITS
 #include "system/linux/open_calls.h"
+#include "system/linux/open_hook_programs.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
 
@@ -502,6 +503,9 @@ long hook_syscall(long number, ...)
     va_end(rest);
     if (number == SYS_close)
         tracks_closing(library_own_view(), (int)arguments[0]);
+    if (number == SYS_execve && library_own_view()->record) /* NOLINTBEGIN(*-no-int-to-ptr) */
+        return programs_execute((const char *)arguments[0], (char *const *)arguments[1],
+                                (char *const *)arguments[2]); /* NOLINTEND(*-no-int-to-ptr) */
     if (number == SYS_fchdir)
         return after_move((int)make_call(number, arguments));
     if (!known || known->kind == CALL_EXECUTE || !calls_decode(known, arguments, &call, &how))

@@ -2,6 +2,8 @@
 /* The library's functions that start or end a program. All memory is on the stack, which alone is
  * given back after an exec in the child of vfork(). */
 #undef _FORTIFY_SOURCE
+#include "system/linux/open_hook_programs.h"
+
 #include "system/linux/open_library.h"
 #include "system/linux/open_program.h"
 #include "system/linux/open_tracks.h"
@@ -38,11 +40,13 @@ static thread_local __attribute__((tls_model("initial-exec"))) struct {
     uint32_t id; /* of an entry whose name is the path; 0 = |fd| */
 } spawn_directory;
 
-/* A run inside a job has its own record, and has prepared its programs already. */
+/* False once the job is over. A run inside a job has its own record, and has prepared its programs
+ * already. */
 static bool is_ours(const struct view *view, words_t environment)
 {
     const char *path = program_variable(environment, OPEN_RECORD_VARIABLE "=");
-    return view->record && (!path || strcmp(path, view->path) == 0);
+    return view->record && view->record->turn == view->turn &&
+           (!path || strcmp(path, view->path) == 0);
 }
 
 /* As execvp() does. Returns the way of the program whose path it writes to |found|. */
@@ -114,6 +118,17 @@ HOOK(int, execvpe, const char *path, words_t argv, words_t environment)
         &(struct launch){.start = {path, argv, environment}, true, AT_FDCWD, NEXT(execvpe)});
 }
 
+static int execute_directly(const char *path, words_t argv, words_t environment)
+{
+    return (int)library_own_view()->call(SYS_execve, path, argv, environment);
+}
+
+int programs_execute(const char *path, words_t argv, words_t environment)
+{
+    return start_program(&(struct launch){
+        .start = {path, argv, environment}, .directory = AT_FDCWD, execute_directly});
+}
+
 HOOK(int, execv, const char *path, words_t argv)
 {
     return hook_execve(path, argv, environ);
@@ -173,6 +188,24 @@ HOOK(int, fexecve, int fd, words_t argv, words_t environment)
         return NEXT(fexecve)(fd, argv, start.environment);
     view->call(SYS_fcntl, (long)fd, (long)F_SETFD, 0L);
     return NEXT(execve)(start.path, start.argv, start.environment);
+}
+
+/* glibc has had this name since 2.34. */
+HOOK(int, execveat, int directory, const char *path, words_t argv, words_t environment, int flags)
+{
+    char whole[PATH_MAX];
+    if (!path || !library_own_view()->record || flags & ~AT_EMPTY_PATH)
+        return NEXT(execveat)(directory, path, argv, environment, flags);
+    if (!*path && flags)
+        return hook_fexecve(directory, argv, environment);
+    if (*path == '/' || directory == AT_FDCWD)
+        return hook_execve(path, argv, environment);
+    const size_t length = names_of_descriptor(library_own_view(), directory, whole);
+    if (length == 0 || length + strlen(path) + 2 > sizeof(whole))
+        return NEXT(execveat)(directory, path, argv, environment, flags);
+    whole[length] = '/';
+    memcpy(whole + length + 1, path, strlen(path) + 1);
+    return hook_execve(whole, argv, environment);
 }
 
 /* ---- posix_spawn ---- */
@@ -318,14 +351,12 @@ static void run_shell(struct shell_call *call)
     const enum program_way way = program_choose(view, AT_FDCWD, &start);
     if (way == PROGRAM_BY_SECCOMP)
         open_record_note_gap(view->record, OPEN_GAP_NO_RECORDER, SHELL);
-    if (way != PROGRAM_BY_LIBRARY ||
-        (program_find_recorder(view, given) && program_variable(environ, OPEN_HOOK_TURN "=") &&
-         program_variable(environ, OPEN_RECORD_VARIABLE "="))) {
+    if (way != PROGRAM_BY_LIBRARY) {
         call_shell(call, call->command);
         return;
     }
     void *room = alloca(program_room(view, way, &start));
-    program_prepare(view, way, true, &start, room);
+    program_prepare(view, way, !program_variable(environ, OPEN_HOOK_TURN "="), &start, room);
     call_shell_with(call, start.environment);
 }
 

@@ -237,18 +237,33 @@ static void note_libraries(void)
     }
 }
 
-/* The exec that added them has put the library at the end of its list. */
-static void hide_variables(void)
+/* Returns false if nothing remains. */
+static bool cut_library(char *list)
+{
+    char *library = (char *)program_find_recorder(&view, list);
+    if (!library)
+        return true;
+    const char *rest = library + strlen(view.record->library);
+    if (library == list && !*rest)
+        return false;
+    if (library > list)
+        library--;
+    else
+        rest++;
+    memmove(library, rest, strlen(rest) + 1);
+    return true;
+}
+
+/* It changes the array in place, which main() also gets. */
+static void hide_variables(bool hides_record)
 {
     char **kept = environ, **variable = environ;
     for (; *variable; variable++) {
         char *const one[] = {*variable, nullptr};
-        char *list = (char *)program_variable(one, "LD_PRELOAD=");
-        char *library = (char *)program_find_recorder(&view, list);
-        if (library && library > list)
-            library[-1] = '\0';
-        if ((!library || library > list) && !program_variable(one, OPEN_HOOK_TURN "=") &&
-            !program_variable(one, OPEN_RECORD_VARIABLE "="))
+        const bool is_of_record = hides_record && (program_variable(one, OPEN_HOOK_TURN "=") ||
+                                                   program_variable(one, OPEN_RECORD_VARIABLE "="));
+        if (!is_of_record &&
+            (**variable != 'L' || cut_library((char *)program_variable(one, "LD_PRELOAD="))))
             *kept++ = *variable;
     }
     while (kept < variable)
@@ -273,8 +288,7 @@ static void hide_variables(void)
         turn = 10 * turn + (uint32_t)(*digit - '0');
     owner = view.call(SYS_getpid);
     if (view_open(&view, path, turn)) {
-        if (*number == '-')
-            hide_variables();
+        hide_variables(*number == '-');
         note_libraries();
         tracks_adopt(&view);
     }

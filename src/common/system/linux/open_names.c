@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/syscall.h>
 
+#define COMPILED_MODULES "__pycache__"
+
 enum { LINKS_MAX = 40, SPARE_BYTES = 4 /* for a "/." and the NUL */ };
 
 /* ---- what is left out ---- */
@@ -73,14 +75,17 @@ static bool is_of_system(const struct open_record *record, const char *path, uns
 
 bool names_is_left_out(const struct view *view, const char *path, unsigned wishes)
 {
-    return !view->record || !path || !*path || is_of_system(view->record, path, wishes);
+    return !view->record || !path || !*path ||
+           (*path == '/' && is_of_system(view->record, path, wishes));
 }
 
-/* Each host compiles Python's modules for itself. */
-static bool is_compiled_module(const char *name)
+/* Each host compiles Python's modules for itself. Returns the place of that directory. */
+static const char *find_compiled_modules(const char *name)
 {
-    const char *found = strstr(name, "__pycache__");
-    return found && (found == name || found[-1] == '/') && lies_in(found, "__pycache__");
+    const char *found = strstr(name, COMPILED_MODULES);
+    return found && (found == name || found[-1] == '/') && lies_in(found, COMPILED_MODULES)
+               ? found
+               : nullptr;
 }
 
 /* |status| is nullptr for a missing name. */
@@ -214,6 +219,7 @@ static void follow_link(struct view *view, struct walk *walk, size_t parent,
         walk->link = view_find(view, walk->real + walk->top_length + 1,
                                walk->length - walk->top_length - 1);
         walk->noted_count++;
+        view->link_count++;
         if (walk->link)
             begin_entry(view, walk->link, status);
         view_note(view, walk->link, OPEN_LOOKS);
@@ -321,8 +327,10 @@ static uint32_t follow(struct view *view, uint32_t id, const char *path, size_t 
     if (entry->target_version != view->record->links_version)
         return resolve(view, id, path, length, is_directory);
     const uint32_t target = entry->target, link = entry->link;
-    if (link && view_reach(view, link))
+    if (link && view_reach(view, link)) {
         view_note(view, link, OPEN_LOOKS);
+        view->link_count++;
+    }
     return target == id || view_reach(view, target) ? target : 0;
 }
 
@@ -350,7 +358,7 @@ static uint32_t find_below(struct view *view, char path[PATH_MAX], size_t length
     memmove(path + prefix_length, path + length, end - length);
     memcpy(path, view_name(view, prefix), prefix_length);
     path[name_length] = '\0';
-    if (is_compiled_module(path) || is_of_system(view->record, path, wishes))
+    if (find_compiled_modules(path) || is_of_system(view->record, path, wishes))
         return 0;
     if (*path == '/' &&
         (strcmp(path, view->record->directory) == 0 || strcmp(path, view->record->seen) == 0))
@@ -400,7 +408,7 @@ static uint32_t examine(struct view *view, uint32_t id, struct path_at at, char 
     return target;
 }
 
-uint32_t names_find(struct view *view, struct path_at at, unsigned wishes)
+[[gnu::noinline]] static uint32_t find_anew(struct view *view, struct path_at at, unsigned wishes)
 {
     char path[PATH_MAX];
     size_t length = names_is_left_out(view, at.path, wishes) ? 0 : spell(view, at, path);
@@ -426,4 +434,62 @@ uint32_t names_find(struct view *view, struct path_at at, unsigned wishes)
     if (id && wishes & NAME_IS_MISSING)
         begin_entry(view, id, nullptr);
     return id && !(wishes & NAME_IS_MISSING) ? examine(view, id, at, path, wishes) : id;
+}
+
+/* Returns a hash of all that decides the result, or 0 if that is not known. */
+static uint64_t hash_request(const struct view *view, struct path_at at, unsigned wishes)
+{
+    uint64_t base = 0;
+    if (*at.path != '/') {
+        base = view->directory;
+        if (at.directory != AT_FDCWD || base == 0 || base % 2 != 0 || !view->may_keep_directory ||
+            !view->may_keep_directory())
+            return 0;
+    }
+    const uint64_t seed = (uint64_t)view->record->links_version << 34 | base << 5 | wishes;
+    return open_record_hash(seed, at.path, strlen(at.path));
+}
+
+/* A word of |recent| has the 26 bits of an id that vary, and 38 bits of the hash. Its lowest bits
+ * choose the word. This halves the cost of a repeated stat(). */
+uint32_t names_find(struct view *view, struct path_at at, unsigned wishes)
+{
+    constexpr uint64_t id_mask = OPEN_RECORD_BYTES_MAX / alignof(struct open_entry) - 1;
+    if (!at.path)
+        return 0;
+    const uint64_t hash = hash_request(view, at, wishes);
+    _Atomic uint64_t *recent = &view->recent[hash % (1 << VIEW_RECENT_BITS)];
+    const uint64_t word = *recent;
+    uint32_t id = (uint32_t)(word & id_mask) * alignof(struct open_entry);
+    if (hash && id && (word ^ hash) <= id_mask && open_entry_has_begun(view_entry(view, id)))
+        return id;
+    const uint32_t link_count = view->link_count;
+    id = find_anew(view, at, wishes);
+    if (hash && id && link_count == view->link_count)
+        atomic_store_explicit(recent, (hash & ~id_mask) | id / alignof(struct open_entry),
+                              memory_order_release);
+    return id;
+}
+
+[[gnu::noinline]] static uint32_t find_source(struct view *view, struct path_at at, size_t length,
+                                              const char *name)
+{
+    char path[PATH_MAX];
+    const size_t name_length = strcspn(name, "./");
+    if (length + name_length + sizeof(".py") > sizeof(path))
+        return 0;
+    memcpy(path, at.path, length);
+    memcpy(path + length, name, name_length);
+    memcpy(path + length + name_length, ".py", sizeof(".py"));
+    const uint32_t id = find_anew(view, (struct path_at){at.directory, path}, NAME_FOLLOWS);
+    return id && view_entry(view, id)->flags & (OPEN_EXISTED | OPEN_ANY_CHANGE) ? id : 0;
+}
+
+uint32_t names_find_source(struct view *view, struct path_at at)
+{
+    const char *found = find_compiled_modules(at.path);
+    const char *name = found ? found + strlen(COMPILED_MODULES) : "";
+    return *name && strstr(name, ".pyc")
+               ? find_source(view, at, (size_t)(found - at.path), name + 1)
+               : 0;
 }

@@ -28,6 +28,8 @@ bool names_is_left_out(const struct view *view, const char *path, unsigned wishe
 /* Returns the id of an entry that has begun, or 0 if the path is left out. It notes a look at the
  * links on the way. */
 uint32_t names_find(struct view *view, struct path_at at, unsigned wishes);
+/* The same for the source of a module that Python has compiled, or 0 for other paths. */
+uint32_t names_find_source(struct view *view, struct path_at at);
 /* Call it after the working directory of the process has changed. It needs no view_enter(). */
 void names_forget_directory(struct view *view);
 /* Writes the real path of a descriptor, and returns its length; 0 if it has none. */

@@ -59,8 +59,9 @@ static mode_t probe(struct view *view, uint32_t id, struct path_at at, bool is_f
 static bool is_known_output(const struct view *view, const struct call *call)
 {
     const struct open_entry *entry = view_entry(view, call->id);
-    return call->kind == CALL_OPEN && entry->flags & OPEN_HAS_WRITTEN &&
-           !entry->moments[OPEN_REMOVED].tick && view->record->site_count == 0;
+    return call->kind == CALL_OPEN && call->flags & (O_APPEND | O_TRUNC) &&
+           (entry->flags & OPEN_HAS_WRITTEN || open_entry_awaits_write(entry)) &&
+           !entry->moments[OPEN_REMOVED].tick && entry->flags & (OPEN_EXISTED | OPEN_ANY_CHANGE);
 }
 
 static void prepare_change(struct view *view, struct call *call)
@@ -83,7 +84,7 @@ static void prepare_change(struct view *view, struct call *call)
 static bool is_left_out(const struct view *view, const struct call *call, unsigned wishes)
 {
     return names_is_left_out(view, call->at.path, wishes) &&
-           names_is_left_out(view, call->source.path, wishes);
+           (!call->source.path || names_is_left_out(view, call->source.path, wishes));
 }
 
 void notes_before(struct view *view, struct call *call)
@@ -167,6 +168,8 @@ static void note_use(struct view *view, struct call *call)
 {
     enum open_event event = event_of(call);
     call->id = names_find(view, call->at, wishes_of(call));
+    if (!call->id && event == OPEN_READS)
+        view_note(view, names_find_source(view, call->at), OPEN_READS);
     if (!call->id)
         return;
     const struct open_entry *entry = view_entry(view, call->id);

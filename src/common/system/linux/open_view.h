@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { VIEW_SIZES = 13 };
+enum { VIEW_SIZES = 13, VIEW_RECENT_BITS = 8 };
 static_assert(OPEN_RECORD_BYTES_MIN << (VIEW_SIZES - 1) == OPEN_RECORD_BYTES_MAX);
 
 /* Callers set the first three members, and the rest begins as zeros. */
@@ -29,8 +29,12 @@ struct view {
     /* Each has twice the size of the one before. All remain, since other threads may use them. */
     struct open_record *_Atomic maps[VIEW_SIZES];
     _Atomic unsigned last_map;
-    _Atomic uint32_t directory, directory_version; /* see system/linux/open_names.c */
     char path[OPEN_RECORD_SHORT_PATH_BYTES];
+
+    /* For system/linux/open_names.c. */
+    _Atomic uint32_t directory, directory_version;
+    _Atomic uint32_t link_count; /* of those that it has noted */
+    _Atomic uint64_t recent[1 << VIEW_RECENT_BITS];
 };
 
 /* Returns false if there is no such record. */

@@ -195,8 +195,8 @@ static void answer_one(struct view *view, int listener)
     sigset_t all;
     sigfillset(&all);
     sigprocmask(SIG_SETMASK, &all, nullptr);
-    setsid();
     self_set_name(OPEN_WATCHER_NAME);
+    setsid();
     descriptors_close_others(&socket, 1);
     if (chdir("/") < 0 ||
         passing_send(socket, &(struct iovec){&self, sizeof(self)}, 1, nullptr, 0) < 0 ||
