@@ -19,6 +19,7 @@
 extern char **environ;
 
 static struct strbuf taken_traits; /* by inherit_take_traits() */
+static bool passes_only_named;
 
 /* False if standard output and error are one file. Tasks then have one pipe for both, which keeps
  * their order. */
@@ -70,6 +71,11 @@ void inherit_take_traits(const char *traits, const char *computer)
     need_memory(!taken_traits.failed);
 }
 
+static bool is_unwanted(const char *variable)
+{
+    return passes_only_named && !str_has_any_prefix(variable, NAMES("PVM", "PYTHONUNBUFFERED="));
+}
+
 static bool stays_here(const char *variable)
 {
     return environment_is_of_host(variable) || environment_is_secret(variable);
@@ -85,6 +91,7 @@ void inherit_describe_owner(struct wire_owner *owner)
     login = allocate(str_list_length((const char *const *)environ) + 1, sizeof(*login));
     for (char **variable = environ; *variable; variable++) {
         if (stays_here(*variable) && !environment_is_of_task(*variable) &&
+            !(is_unwanted(*variable) && environment_is_secret(*variable)) &&
             !str_has_any_prefix(*variable, NAMES("PVM_INDEX=", "PVM_COUNT=")))
             login[count++] = *variable;
     }
@@ -101,6 +108,11 @@ void inherit_set_resumed(bool is_resumed)
 {
     const char *name = setting_name(SETTING_PVM_RESUMED);
     need_memory((is_resumed ? setenv(name, "1", 1) : unsetenv(name)) == 0);
+}
+
+void inherit_only_named(void)
+{
+    passes_only_named = true;
 }
 
 /* True if a later word of |list| gives a value to the variable that |assignment| sets. */
@@ -142,8 +154,9 @@ void inherit_list_variables(const struct strbuf *further, char *const *arguments
               given ? given : "", given ? ":" : "",
               getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
     for (char **variable = environ; *variable; variable++)
-        if (!stays_here(*variable) ||
-            (environment_is_secret(*variable) && is_named_by(arguments, *variable)))
+        if (!is_unwanted(*variable) &&
+            (!stays_here(*variable) ||
+             (environment_is_secret(*variable) && is_named_by(arguments, *variable))))
             text_addf(variables, ":%.*s", (int)strcspn(*variable, "="), *variable);
     WORDS_EACH(variable, further)
         text_addf(variables, ":%.*s", (int)strcspn(variable, "="), variable);

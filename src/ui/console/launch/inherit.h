@@ -16,6 +16,9 @@ void inherit_describe_owner(struct wire_owner *owner);
  * hosts only if that list or one of the |arguments| names it. */
 void inherit_list_variables(const struct strbuf *further, char *const *arguments,
                             struct strbuf *variables);
+/* From now on, the tasks get only the variables that |further| names, those of PVM, and on this
+ * computer those that describe it. */
+void inherit_only_named(void);
 /* Appends the names of the other secrets, between commas. */
 void inherit_list_withheld(const struct strbuf *further, char *const *arguments,
                            struct strbuf *names);

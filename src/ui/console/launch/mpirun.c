@@ -8,6 +8,7 @@
 #include "console/commands/cmds.h"
 #include "console/commands/syntax.h"
 #include "console/launch/detach.h"
+#include "console/launch/inherit.h"
 #include "console/launch/options.h"
 #include "console/mpirun/parameter_files.h"
 #include "console/mpirun/parameters.h"
@@ -55,7 +56,9 @@ static void apply_options(struct launch *launch)
     /* Python does not use the C library's buffer, and has no variable for line buffering. */
     need_memory(setenv("PYTHONUNBUFFERED", "1", 0) == 0);
     unsetenv("OMPI_COMMAND"); /* this console may be a rank of Open MPI */
-    launch->has_labels |= command->tags_output;
+    if (command->limits_variables)
+        inherit_only_named();
+    launch->has_labels |= command->tags_output || command->labels_output;
     launch->has_tags = command->tags_output;
     launch->has_ranks = launch->always_copies = true;
     launch->policy = (struct launch_policy){.ending = LAUNCH_END_AT_ONCE,
@@ -153,7 +156,7 @@ static bool sets_variable(const struct mpirun_program *program, const char *assi
 static void warn_of_variables(const struct mpirun_command *command)
 {
     ARRAY_EACH(program, command->programs, command->count) {
-        WORDS_EACH(variable, &command->programs->variables) {
+        WORDS_EACH(variable, &command->first_exports) {
             if (strchr(variable, '=') && !sets_variable(program, variable))
                 out_explain("warning: as in Open MPI 4, -x %.*s is only for the first program; "
                             "repeat it before %s if you mean all, as Open MPI 5 does",

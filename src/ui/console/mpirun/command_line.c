@@ -8,6 +8,8 @@
 
 #include <stddef.h>
 
+#define ALL_PROGRAMS "all" /* the detail of an option that also exists for one program */
+
 enum { VALUES_MAX = 2, NAME_BYTES = 128 };
 
 struct parser {
@@ -54,12 +56,19 @@ static void take_lines(struct parser *parser)
     words_add(&parser->program->lines, parser->values[0]);
 }
 
+static void add_variable(struct parser *parser, const char *variable)
+{
+    if (*variable == '=' || !*variable || strcspn(variable, ":") < strcspn(variable, "="))
+        text_fail(parser->error, "%s needs NAME or NAME=VALUE, not \"%s\"", parser->word, variable);
+    words_add(parser->option->detail ? &parser->command->variables : &parser->program->variables,
+              variable);
+}
+
 static void take_variable(struct parser *parser)
 {
-    const char *variable = parser->values[0];
-    if (*variable == '=' || !*variable || strcspn(variable, ":") < strcspn(variable, "="))
-        text_fail(parser->error, "-x needs NAME or NAME=VALUE, not \"%s\"", variable);
-    words_add(&parser->program->variables, variable);
+    add_variable(parser, parser->values[0]);
+    if (parser->command->count == 1)
+        words_add(&parser->command->first_exports, parser->values[0]);
 }
 
 static void take_directory(struct parser *parser)
@@ -148,6 +157,70 @@ static void take_parameter_files(struct parser *parser)
                          parser->values[0]);
 }
 
+/* ---- the options of MPICH ---- */
+
+static void take_hostfile_of_mpich(struct parser *parser)
+{
+    take_hostfile(parser);
+    parser->command->policy.deals_blocks = true;
+}
+
+/* MPICH's list has one dash, and none of the blanks and options that the lines of -S may have. */
+static void take_lines_or_list(struct parser *parser)
+{
+    if (parser->word[1] == '-' || strpbrk(parser->values[0], " =\n") ||
+        str_has_any_prefix(parser->values[0], NAMES("local:", "slurm:"))) {
+        take_lines(parser);
+        return;
+    }
+    take_hosts(parser);
+    parser->command->policy.deals_blocks = true;
+}
+
+static void take_block(struct parser *parser)
+{
+    struct map_policy *policy = &parser->command->policy;
+    if (!count_parse(parser->values[0], &policy->block) || policy->block == 0)
+        text_fail(parser->error, "%s needs a number of ranks from 1 on, not \"%s\"", parser->word,
+                  parser->values[0]);
+    policy->deals_blocks = true;
+}
+
+/* The values are NAME VALUE, or only NAME=VALUE. */
+static void take_assignment(struct parser *parser)
+{
+    struct strbuf variable = {0};
+    text_addf(&variable, "%s", parser->values[0]);
+    if (!strchr(parser->values[0], '='))
+        text_addf(&variable, "=%s", parser->values[1]);
+    add_variable(parser, variable.text);
+    strbuf_fini(&variable);
+}
+
+static void take_only_variables(struct parser *parser)
+{
+    const char *list = parser->values[0] ? parser->values[0] : "";
+    struct strbuf name = {0};
+    for (size_t length; *(list += strspn(list, ", ")); list += length) {
+        length = strcspn(list, ", ");
+        text_cut(&name, 0);
+        text_add(&name, list, length);
+        add_variable(parser, name.text);
+    }
+    strbuf_fini(&name);
+    if (parser->option->detail)
+        parser->command->limits_variables = true;
+    else
+        parser->program->limits_variables = true;
+}
+
+/* The detail is the variable that the option overrides. */
+static void take_setting(struct parser *parser)
+{
+    mpirun_add_parameter(&parser->command->parameters, "the command line", parser->option->detail,
+                         parser->values[0]);
+}
+
 /* ---- the table ---- */
 
 static const struct option options[] = {
@@ -190,6 +263,13 @@ static void split_word(struct parser *parser, const char *word)
     parser->values[0] = value;
 }
 
+static int count_values(const struct parser *parser)
+{
+    const bool is_whole = parser->option->take == take_assignment && parser->values[0] &&
+                          strchr(parser->values[0], '=');
+    return is_whole ? 1 : parser->option->value_count;
+}
+
 /* Returns the words after the option. */
 static char **take_option(struct parser *parser, char **words)
 {
@@ -203,9 +283,9 @@ static char **take_option(struct parser *parser, char **words)
         return words + taken;
     }
     int found = parser->values[0] ? 1 : 0;
-    for (words++; found < option->value_count && *words; words++)
+    for (words++; found < count_values(parser) && *words; words++)
         parser->values[found++] = *words;
-    if (found < option->value_count)
+    if (found < count_values(parser))
         text_fail(parser->error, "%s needs %s", parser->word,
                   option->value_count == 1 ? "a value" : "a name and a value");
     else if (found > option->value_count && option->take != take_refusal)
@@ -233,6 +313,19 @@ static char **take_program(struct parser *parser, char **words)
     return words;
 }
 
+static void limit_variables(struct mpirun_command *command, struct strbuf *error)
+{
+    size_t limited = 0;
+    ARRAY_EACH(program, command->programs, command->count)
+        if (program->limits_variables)
+            limited++;
+    if (limited == command->count)
+        command->limits_variables = true;
+    if (limited > 0 && !command->limits_variables)
+        text_fail(error, "-envlist and -envnone must be given to all programs or to none; use "
+                         "`env -u NAME` before one program");
+}
+
 static void check_programs(const struct mpirun_command *command, struct strbuf *error)
 {
     ARRAY_EACH(program, command->programs, command->count) {
@@ -253,6 +346,7 @@ int mpirun_parse(struct mpirun_command *command, char **words, mpirun_other_opti
         words = take_program(&parser, words + 1);
     if (!command->wants_help && !command->wants_version)
         check_programs(command, error);
+    limit_variables(command, error);
     return text_status(error);
 }
 
@@ -267,6 +361,7 @@ void mpirun_command_fini(struct mpirun_command *command)
     }
     mem_free(command->programs);
     strbuf_fini(&command->variables);
+    strbuf_fini(&command->first_exports);
     strbuf_fini(&command->parameters);
     strbuf_fini(&command->mappings);
     strbuf_fini(&command->login_refusal);

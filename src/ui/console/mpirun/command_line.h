@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Parses the command line of Open MPI 4.1's mpirun. The options are listed in mpirun_options.def.
- * This file does no I/O. */
+/* Parses the command line of Open MPI 4.1's mpirun and of MPICH's mpiexec. The options are listed
+ * in mpirun_options.def. This file does no I/O. */
 #ifndef CONSOLE_MPIRUN_COMMAND_LINE_H
 #define CONSOLE_MPIRUN_COMMAND_LINE_H
 
@@ -17,6 +17,7 @@ struct mpirun_program {
     struct strbuf variables; /* NAME or NAME=VALUE */
     const char *directory;   /* may be NULL, like the next */
     const char *search_path;
+    bool limits_variables; /* by -envlist or -envnone */
 };
 
 /* It begins as zeros, and points into the words of the command line. */
@@ -26,13 +27,15 @@ struct mpirun_command {
     char **first_argv; /* the first program's word, and all that follows it */
     struct map_policy policy;
     struct strbuf variables;     /* word list, for all programs */
+    struct strbuf first_exports; /* word list: the values of the first program's -x */
     struct strbuf parameters;    /* of --mca */
     struct strbuf mappings;      /* word list: the values of --map-by that its options stand for */
     struct strbuf login_refusal; /* why the run must not log in to a host, if so */
     const char *default_hostfile, *binding; /* may be NULL */
     bool has_map_by;
-    bool stays_local; /* without named hosts, also in a Slurm job */
-    bool allows_root, tags_output, merges_errors, has_no_input, shows_map;
+    bool limits_variables; /* the ranks get only those of the user's variables that she names */
+    bool stays_local;      /* without named hosts, also in a Slurm job */
+    bool allows_root, tags_output, labels_output, merges_errors, has_no_input, shows_map;
     bool shares_names; /* of MPI_Publish_name(), with the other runs in the virtual machine */
     bool wants_help, wants_version;
 };

@@ -26,6 +26,8 @@ struct map_policy {
     uint32_t per_object;    /* N of ppr:N, or 0 */
     uint32_t cpus;          /* N of PE=N, or 0 */
     uint32_t default_slots; /* of a computer without a number of its own; 0 = its cores */
+    uint32_t block;         /* N of -ppn N, or 0 */
+    bool deals_blocks;      /* by MPICH's rule, unless the policy names ppr or a node */
     bool spans;
     bool counts_threads; /* as cores */
     bool skips_local;

@@ -26,6 +26,7 @@ struct mapper {
     struct targets all; /* their |count| is of the programs so far */
     struct mapping *mapping;
     struct strbuf *error;
+    const struct map_request *first_named; /* the first program that names hosts, or NULL */
 };
 
 static struct targets targets_create(const struct mapper *mapper)
@@ -115,10 +116,10 @@ static void list_named(const struct mapper *mapper, const struct map_request *re
 
 static void list_all(struct mapper *mapper, const struct map_request *requests, size_t count)
 {
-    bool is_any_named = false;
     struct targets named = targets_create(mapper);
     ARRAY_EACH(request, requests, count) {
-        is_any_named |= names_hosts(request);
+        if (!mapper->first_named && names_hosts(request))
+            mapper->first_named = request;
         named.count = 0;
         list_named(mapper, request, &named);
         ARRAY_EACH(own, named.items, named.count) {
@@ -126,7 +127,7 @@ static void list_all(struct mapper *mapper, const struct map_request *requests, 
             target->slots = MAX_OF(target->slots, own->slots);
         }
     }
-    for (size_t i = 0; !is_any_named && i < mapper->computer_count; i++) {
+    for (size_t i = 0; !mapper->first_named && i < mapper->computer_count; i++) {
         if (!is_skipped(mapper, i))
             make_target(mapper, &mapper->all, i)->slots = default_slots(mapper, i);
     }
@@ -283,11 +284,12 @@ static void check_clusters(const struct mapper *mapper, const struct targets *ta
         const struct computer *computer = &mapper->computers[target->computer];
         if (!computer->is_cluster)
             continue;
-        if (policy->per_object > 0 || policy->cpus > 1)
-            text_fail(mapper->error,
-                      "Slurm chooses the nodes of %s, so ppr, -N and PE= cannot apply; use -n, and "
-                      "ask for their shape with the host option salloc=",
-                      computer->name);
+        if (policy->per_object > 0 || policy->block > 0 || policy->cpus > 1)
+            text_fail(
+                mapper->error,
+                "Slurm chooses the nodes of %s, so ppr, -N, -ppn and PE= cannot apply; use -n, "
+                "and ask for their shape with the host option salloc=",
+                computer->name);
         if (count == 0 && target->slots == RANK_COUNT_MAX)
             text_fail(mapper->error, "%s has no fixed number of slots; use -n", computer->name);
     }
@@ -306,6 +308,57 @@ static void note_use(struct mapper *mapper, const struct targets *targets)
     }
 }
 
+/* Returns the blocks of one turn. A program without hosts has those of the first that names any. */
+static struct targets list_blocks(const struct mapper *mapper, const struct map_request *request)
+{
+    const struct host_entries *entries = request->listed.count > 0 ? &request->listed
+                                                                   : &request->of_files;
+    struct targets blocks = {
+        allocate(entries->count + mapper->all.count + 1, sizeof(struct target)), 0};
+    ARRAY_EACH(entry, entries->items, entries->count) {
+        const struct computer *computer = &mapper->computers[entry->computer];
+        const uint32_t slots = entry->slots > 0 ? entry->slots : MAX_OF(computer->slots, 1U);
+        if (!is_skipped(mapper, entry->computer))
+            blocks.items[blocks.count++] = (struct target){entry->computer, slots, 0};
+    }
+    for (size_t i = 0; entries->count == 0 && i < mapper->all.count; i++)
+        blocks.items[blocks.count++] = mapper->all.items[i];
+    for (size_t i = 0; mapper->policy->block > 0 && i < blocks.count; i++)
+        blocks.items[i].slots = mapper->policy->block;
+    return blocks;
+}
+
+/* The turns go on from one program to the next. */
+static void deal_blocks(struct mapper *mapper, struct map_request *request,
+                        const struct targets *blocks, struct targets *targets)
+{
+    struct mapping *mapping = mapper->mapping;
+    const uint64_t turn = sum_slots(blocks), count = request->count > 0 ? request->count : turn;
+    if (mapping->size + count > RANK_COUNT_MAX)
+        text_fail(mapper->error, "a run may have at most %d ranks; start fewer", RANK_COUNT_MAX);
+    if (mapper->error->length > 0 || turn == 0)
+        return;
+    request->count = (uint32_t)count;
+    const uint32_t end = mapping->size + request->count;
+    mapping->computers = mem_realloc(mapping->computers, end * sizeof(*mapping->computers));
+    need_memory(mapping->computers != NULL);
+    uint64_t block_end = mapping->size - mapping->size % turn;
+    while (mapping->size < end) {
+        ARRAY_EACH(block, blocks->items, blocks->count) {
+            for (block_end += block->slots; mapping->size < MIN_OF(block_end, end);) {
+                mapping->computers[mapping->size++] = block->computer;
+                make_target(mapper, targets, block->computer)->count++;
+            }
+        }
+    }
+    note_use(mapper, targets);
+}
+
+static bool follows_mpich(const struct map_policy *policy)
+{
+    return policy->deals_blocks && policy->per_object == 0 && policy->mapping != MAP_NODE;
+}
+
 static void map_program(struct mapper *mapper, struct map_request *request, struct targets *targets)
 {
     list_targets(mapper, request, targets);
@@ -313,6 +366,13 @@ static void map_program(struct mapper *mapper, struct map_request *request, stru
         text_fail(mapper->error, "%s; name another with --host",
                   mapper->policy->skips_local ? "--nolocal leaves no host" : "all hosts are lost");
     check_clusters(mapper, targets, request->count);
+    if (follows_mpich(mapper->policy)) {
+        const bool borrows = !names_hosts(request) && mapper->first_named;
+        const struct targets blocks = list_blocks(mapper, borrows ? mapper->first_named : request);
+        deal_blocks(mapper, request, &blocks, targets);
+        mem_free(blocks.items);
+        return;
+    }
     if (mapper->policy->per_object > 0)
         apply_ppr(mapper, targets, request->count);
     const uint64_t count = request->count > 0 ? request->count : sum_slots(targets);
@@ -331,7 +391,7 @@ int mapping_make(struct mapping *mapping, const struct map_policy *policy,
                  struct map_request *requests, size_t request_count,
                  const struct computer *computers, size_t computer_count, struct strbuf *error)
 {
-    struct mapper mapper = {policy, computers, computer_count, {0}, mapping, error};
+    struct mapper mapper = {policy, computers, computer_count, {0}, mapping, error, NULL};
     struct targets targets = targets_create(&mapper);
     mapper.all = targets_create(&mapper);
     *mapping = (struct mapping){0};

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Decides on which computer each rank runs, by the rules of Open MPI 4.1. The one difference is
- * that ranks may outnumber the slots unless the user forbids it. This file does no I/O. */
+ * that ranks may outnumber the slots unless the user forbids it. MPICH's options bring its rule:
+ * each mention of a host gets a block of ranks, in turn. This file does no I/O. */
 #ifndef CONSOLE_MPIRUN_MAPPING_H
 #define CONSOLE_MPIRUN_MAPPING_H
 

@@ -13,9 +13,9 @@
 #define PLACE_REMEDY "place the ranks with --host and --map-by"
 #define AGENT_REMEDY                                                                               \
     "write -S 'ssh OPTIONS HOST', or for another program set PVM_RSH, and PVM_VMID to a new name"
-/* These two are no MCA parameters, but are treated as such. */
-#define PARAMETER_TIMEOUT "MPIEXEC_TIMEOUT"
-#define PARAMETER_VARIABLE "x" /* a line -x NAME=VALUE in a file; all of them count */
+#define OPTIONS_REMEDY "put these options into ~/.ssh/config, or write -S 'ssh OPTIONS HOST'"
+/* A line -x NAME=VALUE in a file is treated as a parameter, but all of them count. */
+#define PARAMETER_VARIABLE "x"
 
 enum { WORD_BYTES = 256 };
 
@@ -56,7 +56,8 @@ void parameters_add_environment(struct strbuf *list, char *const *environment)
     for (char name[WORD_BYTES]; *environment; environment++) {
         const char *variable = *environment, *equals = strchr(variable, '=');
         const bool has_prefix = str_has_any_prefix(variable, NAMES("OMPI_MCA_", "PRTE_MCA_"));
-        if (!equals || (!has_prefix && !str_has_prefix(variable, PARAMETER_TIMEOUT "=")))
+        const bool is_plain = str_has_any_prefix(variable, NAMES("MPIEXEC_TIMEOUT=", "HYDRA_"));
+        if (!equals || (!has_prefix && !is_plain))
             continue;
         const char *start = variable + (has_prefix ? strlen("OMPI_MCA_") : 0);
         str_format(name, sizeof(name), "%.*s", (int)(equals - start), start);
@@ -136,6 +137,17 @@ static void take_hostfile(struct applier *applier)
 {
     if (!applier->command->default_hostfile)
         applier->command->default_hostfile = applier->value;
+}
+
+static void take_hostfile_of_mpich(struct applier *applier)
+{
+    struct mpirun_command *command = applier->command;
+    ARRAY_EACH(program, command->programs, command->count) {
+        if (program->hosts.length + program->hostfiles.length + program->lines.length > 0)
+            return;
+    }
+    command->policy.deals_blocks |= !command->default_hostfile;
+    take_hostfile(applier);
 }
 
 static void take_hosts(struct applier *applier)

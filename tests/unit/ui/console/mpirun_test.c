@@ -113,6 +113,25 @@ static void command_lines(void)
         SAME_TEXT(place(cases[i][0], NULL), cases[i][1], cases[i][0]);
 }
 
+/* The expected places are those of MPICH 4.0.2. */
+static void options_of_mpich(void)
+{
+    static const char *const cases[][2] = {
+        {"-hosts a,d -n 5 p", "adada"},
+        {"-hosts a:2,b p", "aab"},
+        {"-hosts a:3,b -ppn 2 -n 5 p", "aabba"},
+        {"-hosts a,b -ppn 2 p", "aabb"},
+        {"-hosts a:2,b -n 1 p : -n 3 q", "aaba"},
+        {"-hosts d,b -skip-launch-node -n 2 p", "bb"},
+        {"-hosts a -genv A 1 -genv B=2 -env C 3 -genvlist D,E -launcher ssh p", "a A=1 B=2 D E"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        SAME_TEXT(place(cases[i][0], NULL), cases[i][1], cases[i][0]);
+    SAME_TEXT(place("-f hosts -n 7 p", "a\nb:2\na\n"), "abbaabb", "each line of -f is a block");
+    SAME_TEXT(place_with("p", "a\nb\n", "", "HYDRA_HOST_FILE=hosts"), "ab", "also by a variable");
+    SAME_TEXT(place_with("-H a p", NULL, "", "HYDRA_LAUNCHER_EXTRA_ARGS=--external-launcher"), "a",
+              "Slurm's own setting");
+}
+
 static void refusals(void)
 {
     static const char *const cases[][2] = {{"-n 2", "program is missing"},
@@ -129,6 +148,10 @@ static void refusals(void)
                                            {"-H a -n 2 -nooversubscribe p", "only 1 slots"},
                                            {"-H d -nolocal p", "leaves no host"},
                                            {"-H c:* p", "use -n"},
+                                           {"-ppn 0 p", "from 1 on"},
+                                           {"-genv A", "a name and a value"},
+                                           {"-envnone -n 1 p : -n 1 q", "all programs or to none"},
+                                           {"-launcher rsh -H a p", "sets HYDRA_LAUNCHER"},
                                            {"-H c -N 2 p", "Slurm chooses"}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++)
         OK(strstr(place(cases[i][0], NULL), cases[i][1]), cases[i][0]);
@@ -188,10 +211,13 @@ static void refused_parameters(void)
                                          "OMPI_MCA_orte_allocation_required=1",
                                          "PRTE_MCA_rmaps_default_mapping_policy=dist",
                                          "MPIEXEC_TIMEOUT=5"};
-    static const char *const at_login[] = {
-        "OMPI_MCA_plm_rsh_args=-l bob",  "PRTE_MCA_plm_ssh_args=-p 22",
-        "OMPI_MCA_plm=isolated",         "PRTE_MCA_plm=^ssh",
-        "OMPI_MCA_orte_rsh_agent=false", "OMPI_MCA_plm_ssh_agent=ssh -l bob"};
+    static const char *const at_login[] = {"OMPI_MCA_plm_rsh_args=-l bob",
+                                           "PRTE_MCA_plm_ssh_args=-p 22",
+                                           "OMPI_MCA_plm=isolated",
+                                           "HYDRA_LAUNCHER_EXTRA_ARGS=-l bob",
+                                           "PRTE_MCA_plm=^ssh",
+                                           "OMPI_MCA_orte_rsh_agent=false",
+                                           "OMPI_MCA_plm_ssh_agent=ssh -l bob"};
     ARRAY_EACH(variable, always, ARRAY_LEN(always))
         OK(str_has_prefix(place_with("-H a p", NULL, "", *variable), "the environment sets"),
            *variable);
@@ -236,6 +262,7 @@ static void any_text_gets_ranks_or_an_error(void)
 int main(void)
 {
     TEST(command_lines);
+    TEST(options_of_mpich);
     TEST(refusals);
     TEST(hostfiles);
     TEST(obeyed_parameters);
