@@ -209,7 +209,7 @@ cmd  mpirun.mpich   mpich               ci? bench?
 cmd  NPopenmpi      netpipe-openmpi     all? bench? | the columns of other systems in the benchmark
 cmd  NPmpich2       netpipe-mpich2      bench?
 lib  ompi           libopenmpi-dev      ci? bench?
-lib  mpich          libmpich-dev        all? bench?
+lib  mpich          libmpich-dev        ci? bench?
 cmd  ucx_perftest   ucx-utils           bench?
 cmd  fi_pingpong    libfabric-bin       bench?
 py   distributed    python3-distributed bench?

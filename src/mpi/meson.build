@@ -1,5 +1,5 @@
-# The library has the binary interface of Open MPI on 64-bit Linux. It is installed in a directory
-# of its own, where neither the compiler nor the loader looks.
+# The library has the binary interfaces of Open MPI and MPICH on 64-bit Linux. It is installed in a
+# directory of its own, where neither the compiler nor the loader looks.
 have_mpi = system_name == 'linux' and cc.sizeof('void *') == 8
 if not have_mpi
   subdir_done()
@@ -24,21 +24,25 @@ object_lib = mpi_pure_lib # tests/lint looks for an archive by the name of a pur
 mpi_pure_dep = declare_dependency(link_with: mpi_pure_lib, sources: mpi_h,
                                   include_directories: mpi_inc, dependencies: base_dep)
 
-# Optimising the many entry points for Fortran any further would only slow the build.
-fortran_entries_lib = static_library('fortran_entries', fortran_entries, mpi_h, api_h,
-  include_directories: mpi_inc, c_args: os_args, pic: true, gnu_symbol_visibility: 'hidden',
-  override_options: ['optimization=1', 'debug=false'], build_by_default: false)
+rare_entry_options = {
+  'c_args': os_args, 'pic': true, 'gnu_symbol_visibility': 'hidden', 'build_by_default': false,
+  'override_options': ['optimization=1', 'debug=false']}
+rare_entries_lib = static_library('rare_entries', rare_entries, mpi_h, api_h,
+                                  include_directories: mpi_inc, kwargs: rare_entry_options)
 
 # The library is not linked with -Bsymbolic, because executables hold copies of its predefined
 # handles. It has a DT_RPATH, so that no search path can lead it to the libpvm3 of PVM 3.4.
 mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:$ORIGIN/../..'}
-libmpi = shared_library('mpi', mpi_pure_sources, mpi_runtime_sources, mpi_fileio_sources,
-  mpi_window_sources, mpi_calls_sources, mpi_abi_sources, mpi_h, api_h, link_whole: mpi_op_lib,
-  objects: fortran_entries_lib.extract_all_objects(recursive: false),
-  include_directories: mpi_inc, dependencies: [pvm3_dep, settings_dep, system_dep, wire_dep],
-  c_args: os_args + lto_args + load_args, gnu_symbol_visibility: 'hidden',
-  link_args: lto_args + ['-Wl,--exclude-libs,ALL', '-Wl,--disable-new-dtags'],
-  soversion: '40', install: true, install_dir: mpi_dir, kwargs: mpi_rpaths)
+mpi_core_sources = [mpi_runtime_sources, mpi_fileio_sources, mpi_window_sources, mpi_calls_sources,
+                    mpi_abi_sources, api_h]
+mpi_core_options = mpi_rpaths + {
+  'link_whole': mpi_op_lib, 'dependencies': [pvm3_dep, settings_dep, system_dep, wire_dep],
+  'c_args': os_args + lto_args + load_args, 'gnu_symbol_visibility': 'hidden',
+  'link_args': lto_args + ['-Wl,--exclude-libs,ALL', '-Wl,--disable-new-dtags'],
+  'install': true, 'install_dir': mpi_dir}
+libmpi = shared_library('mpi', mpi_pure_sources, mpi_core_sources, 'abi/openmpi.c', common_entries,
+  mpi_h, objects: rare_entries_lib.extract_all_objects(recursive: false),
+  include_directories: mpi_inc, soversion: '40', kwargs: mpi_core_options)
 mpi_staged += {'libmpi': [libmpi, '.']}
 
 # Programs built with Open MPI also ask for these libraries. Those for Fortran are empty, and lead
@@ -60,6 +64,7 @@ foreach name : ['open-rte', 'open-pal']
                         install_dir: mpi_dir / 'stubs')
   mpi_staged += {'lib' + name: [stub, 'stubs']}
 endforeach
+subdir('mpich')
 # The libraries of system/rank_hook.h and system/open_hook.h.
 if platform == 'linux'
   rank_hook = shared_module('pvm-rank',

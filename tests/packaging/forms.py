@@ -95,7 +95,8 @@ def run_ranks():
 def expect_private_mpi(paths):
     step("no file has the place of one of Open MPI or MPICH")
     public = re.findall(r"(?m)^(?!.*/(?:pvm3/mpi|doc/pvm)(?:/|$)).*/(?:lib)?(?:mpi|open-).*", paths)
-    assert "/pvm3/mpi/libmpi.so.40" in paths and not public, public
+    assert all(f"/pvm3/mpi/libmpi.so.{number}" in paths for number in (40, 12))
+    assert not public, public
 
 
 def run_programs(prefix, lib, installed_by):

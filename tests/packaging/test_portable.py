@@ -97,8 +97,9 @@ def test_mpi_libraries_need_no_more_than_that_and_are_among_the_agents(trees, pr
     folder = trees[processor] / "lib/pvm3/mpi"
     agents = trees["x86_64"] / f"lib/pvm3/agent/lib-{processor}/pvm3/mpi"
     stubs = [f"stubs/libopen-{name}.so.40" for name in ("pal", "rte")]
-    companions = [path.name for path in folder.glob("libmpi_*.so.40")]
-    for name in "libmpi.so.40", "libpvm-rank.so", "libpvm-opens.so", *companions, *stubs:
+    companions = [path.name for path in folder.glob("libmpi?*.so.[14][02]")]
+    for name in ("libmpi.so.40", "libmpi.so.12", "libpvm-rank.so", "libpvm-opens.so", *companions,
+                 *stubs):
         said = sh(f"readelf -dV {folder}/{name} {agents}/{name}")
         said = re.sub(r"Version (symbols|definition) section.*?(\n\n|$)", "", said, flags=re.S)
         assert all(int(minor) <= 17 for minor in re.findall(r"GLIBC_2\.(\d+)", said)), said

@@ -20,7 +20,11 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
                    {"OMPI_COMM_WORLD_SIZE", place->size},
                    {"OMPI_COMM_WORLD_LOCAL_RANK", place->local_rank},
                    {"OMPI_COMM_WORLD_LOCAL_SIZE", place->local_size},
-                   {"OMPI_COMM_WORLD_NODE_RANK", place->local_rank}};
+                   {"OMPI_COMM_WORLD_NODE_RANK", place->local_rank},
+                   {"PMI_RANK", place->rank},
+                   {"PMI_SIZE", place->size},
+                   {"MPI_LOCALRANKID", place->local_rank},
+                   {"MPI_LOCALNRANKS", place->local_size}};
     for (size_t i = 0; i < ARRAY_LEN(numbers); i++)
         strbuf_addf(variables, "%s=%u%c", numbers[i].name, numbers[i].value, 0);
     strbuf_addf(variables, RANKS_VARIABLE "=%u %u %u%c", place->rank, place->program,
@@ -29,8 +33,7 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
         return;
     /* Another MPI would run alone as rank 0 in each process. With these its MPI_Init() fails. Open
      * MPI prints the name of the component that it cannot find. */
-    strbuf_addf(variables, "PMI_FD=" UNUSABLE_PMI_FD "%cPMI_RANK=%u%cPMI_SIZE=%u%c", 0, place->rank,
-                0, place->size, 0);
+    strbuf_addf(variables, "PMI_FD=" UNUSABLE_PMI_FD "%c", 0);
     strbuf_addf(variables, "OMPI_MCA_pml=pvm_mpirun_cannot_start_this_mpi%c", 0);
 }
 
@@ -79,11 +82,16 @@ bool ranks_is_hostfile_key(const char *key)
 
 bool ranks_replace_library(const char *name)
 {
-    return is_one_of(
-        name, NAMES("libmpi.so.40", "libmpi_cxx.so.40", "libmpi_mpifh.so.40",
-                    "libmpi_usempi_ignore_tkr.so.40", "libmpi_usempif08.so.40",
-                    "libmpi_mpifh-gfortran.so.40", "libmpi_usempi_ignore_tkr-gfortran.so.40",
-                    "libmpi_usempif08-gfortran.so.40", "libopen-rte.so.40", "libopen-pal.so.40"));
+    static const char *const names[] = {
+#define MAIN(name) name,
+#define COMPANION(name) name,
+#define STUB(name) name,
+#include "base/rank_libraries.def"
+#undef MAIN
+#undef COMPANION
+#undef STUB
+        NULL};
+    return is_one_of(name, names);
 }
 
 void ranks_drop_replaced(struct program *program)

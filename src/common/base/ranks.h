@@ -10,7 +10,8 @@
  *
  * Ranks and owner then exchange these messages, in context 0. Each of a rank begins with int rank.
  *
- *   RANKS_TAG_JOIN   int part, byte host_name[RANKS_NAME_BYTES]: it waits in MPI_Init()
+ *   RANKS_TAG_JOIN   int part, int interface, byte host_name[RANKS_NAME_BYTES]: it waits in
+ *                    MPI_Init()
  *   RANKS_TAG_TABLE  int size, int universe, int has_parent, int shares_names, and then a *row* for
  *                    each rank: all of the world have joined
  *   RANKS_TAG_LEAVE  it has finished MPI_Finalize()
@@ -54,7 +55,8 @@ enum {
     RANKS_ROW_STAMP, /* tells its world from that of an earlier rank with this tid */
     RANKS_ROW_PART,
     RANKS_ROW_APPNUM,
-    RANKS_ROW_KEY_HIGH, /* ranks on one computer have the same key, whoever their owner is */
+    RANKS_ROW_INTERFACE, /* the binary interface of its program; only ranks know the numbers */
+    RANKS_ROW_KEY_HIGH,  /* ranks on one computer have the same key, whoever their owner is */
     RANKS_ROW_KEY_LOW,
     RANKS_ROW_INTS
 };
@@ -82,7 +84,7 @@ void ranks_add_variables(const struct rank_place *place, struct strbuf *variable
 const char *ranks_other_launcher(char *(*variable)(const char *name));
 /* True if this key of a spawn's info names a hostfile. */
 bool ranks_is_hostfile_key(const char *key);
-/* True if PVM has a library that takes the place of Open MPI's library |name|. */
+/* True if PVM has a library that takes the place of another MPI's library |name|. */
 bool ranks_replace_library(const char *name);
 /* Takes those libraries out of the files of |program|. */
 void ranks_drop_replaced(struct program *program);

@@ -5,7 +5,6 @@
 
 #include "base/ranks.h"
 #include "system/file.h"
-#include "system/rank_hook.h"
 
 #include <errno.h>
 #include <string.h>
@@ -22,7 +21,7 @@ static bool is_ours(const char *directory, const char *path)
     return str_has_prefix(path, directory) && path[strlen(directory)] == '/';
 }
 
-/* Takes our libraries out of the |report|. Appends to |missed| those that Open MPI's have
+/* Takes our libraries out of the |report|. Appends to |missed| those that another MPI's have
  * overridden, each after a colon. Returns true if the program uses MPI. */
 static bool sift_report(const char *directory, struct loader_report *report, struct strbuf *missed)
 {
@@ -34,7 +33,8 @@ static bool sift_report(const char *directory, struct loader_report *report, str
         const char *source = name ? strtok_r(NULL, "\n", &rest) : NULL;
         if (!source)
             break;
-        uses_mpi |= str_equal(program_last_name(name), RANK_HOOK_MPI);
+        uses_mpi |= ranks_replace_library(program_last_name(name)) &&
+                    str_has_prefix(program_last_name(name), "libmpi");
         if (is_ours(directory, source))
             continue;
         strbuf_addf(&kept, "%s\n%s\n", name, source);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Lists the files of an MPI program as its ranks load them (base/ranks.h), with PVM's MPI libraries
- * in place of Open MPI's. Neither of these, nor what only they need, is listed. The calls block,
+ * in place of another MPI's. Neither of these, nor what only they need, is listed. The calls block,
  * and any thread may make them. */
 #ifndef OS_RANK_FILES_H
 #define OS_RANK_FILES_H

@@ -31,18 +31,15 @@ const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     {"lib-", "/libfpvm3.so.3", "lib/libfpvm3.so.3"},
     {"lib-", "/pvm3/libpvm3seal.so", "lib/pvm3/libpvm3seal.so"},
     {"pvm-", "", "pvm"},
-    FOR_RANKS("libmpi.so.40"),
-    FOR_RANKS("libmpi_cxx.so.40"),
-    FOR_RANKS("libmpi_mpifh.so.40"),
-    FOR_RANKS("libmpi_mpifh-gfortran.so.40"),
-    FOR_RANKS("libmpi_usempi_ignore_tkr.so.40"),
-    FOR_RANKS("libmpi_usempi_ignore_tkr-gfortran.so.40"),
-    FOR_RANKS("libmpi_usempif08.so.40"),
-    FOR_RANKS("libmpi_usempif08-gfortran.so.40"),
     FOR_RANKS("libpvm-rank.so"),
     FOR_RANKS("libpvm-opens.so"),
-    FOR_RANKS(RANKS_STUBS "/libopen-pal.so.40"),
-    FOR_RANKS(RANKS_STUBS "/libopen-rte.so.40"),
+#define MAIN(name) FOR_RANKS(name),
+#define COMPANION(name) FOR_RANKS(name),
+#define STUB(name) FOR_RANKS(RANKS_STUBS "/" name),
+#include "base/rank_libraries.def"
+#undef MAIN
+#undef COMPANION
+#undef STUB
 };
 
 bool bundle_name_processor(char name[BUNDLE_PROCESSOR_BYTES], const char *system,

@@ -15,7 +15,7 @@
 #include <stddef.h>
 
 enum {
-    BUNDLE_MEMBERS = 19,
+    BUNDLE_MEMBERS = 25,
     BUNDLE_LIBRARY = 2,
     BUNDLE_CONSOLE = 6,
     BUNDLE_FIRST_MPI = 7, /* the rest are the libraries for ranks (base/ranks.h) */

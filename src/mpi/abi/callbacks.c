@@ -15,14 +15,14 @@ typedef void procedure(void);
 static void reduce_in_c(const struct op *op, void *in, void *inout, int count,
                         struct datatype *type)
 {
-    MPI_Datatype handle = handle_of(type, MPI_DATATYPE_NULL);
+    MPI_Datatype handle = HANDLE_OF(type, DATATYPE);
     ((MPI_User_function *)op->function)(in, inout, &count, &handle);
 }
 
 static void reduce_large_in_c(const struct op *op, void *in, void *inout, int count,
                               struct datatype *type)
 {
-    MPI_Datatype handle = handle_of(type, MPI_DATATYPE_NULL);
+    MPI_Datatype handle = HANDLE_OF(type, DATATYPE);
     ((MPI_User_function_c *)op->function)(in, inout, &(MPI_Count){count}, &handle);
 }
 
@@ -66,13 +66,13 @@ int api_fortran_op_create(procedure *function, int commute, struct op **op)
 static void handle_in_c(const struct errhandler *handler, struct object *culprit, int code)
 {
     if (handler->serves == OBJECT_COMM) {
-        MPI_Comm comm = handle_of(culprit, MPI_COMM_NULL);
+        MPI_Comm comm = HANDLE_OF(culprit, COMM);
         ((MPI_Comm_errhandler_function *)handler->function)(&comm, &code, library.call, NULL);
     } else if (handler->serves == OBJECT_WIN) {
-        MPI_Win win = handle_of(culprit, MPI_WIN_NULL);
+        MPI_Win win = HANDLE_OF(culprit, WIN);
         ((MPI_Win_errhandler_function *)handler->function)(&win, &code, library.call, NULL);
     } else {
-        MPI_File file = handle_of(culprit, MPI_FILE_NULL);
+        MPI_File file = HANDLE_OF(culprit, FILE);
         ((MPI_File_errhandler_function *)handler->function)(&file, &code, library.call, NULL);
     }
 }

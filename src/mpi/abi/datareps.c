@@ -8,22 +8,22 @@ typedef void procedure(void);
 
 static int measure_in_c(const struct datarep *datarep, struct datatype *type, MPI_Aint *bytes)
 {
-    return ((MPI_Datarep_extent_function *)datarep->extent_function)(
-        handle_of(type, MPI_DATATYPE_NULL), bytes, datarep->state.pointer);
+    return ((MPI_Datarep_extent_function *)datarep->extent_function)(HANDLE_OF(type, DATATYPE),
+                                                                     bytes, datarep->state.pointer);
 }
 
 static int convert_in_c(const struct datarep *datarep, procedure *function, void *items,
                         struct datatype *type, int elements, void *stored)
 {
-    return ((MPI_Datarep_conversion_function *)function)(
-        items, handle_of(type, MPI_DATATYPE_NULL), elements, stored, 0, datarep->state.pointer);
+    return ((MPI_Datarep_conversion_function *)function)(items, HANDLE_OF(type, DATATYPE), elements,
+                                                         stored, 0, datarep->state.pointer);
 }
 
 static int convert_large_in_c(const struct datarep *datarep, procedure *function, void *items,
                               struct datatype *type, int elements, void *stored)
 {
     return ((MPI_Datarep_conversion_function_c *)function)(
-        items, handle_of(type, MPI_DATATYPE_NULL), elements, stored, 0, datarep->state.pointer);
+        items, HANDLE_OF(type, DATATYPE), elements, stored, 0, datarep->state.pointer);
 }
 
 static int register_in_c(const char *name, procedure *read, procedure *write,
@@ -78,6 +78,7 @@ static void null_conversion(void)
 }
 FORTRAN_SPELLINGS(null_conversion, "mpi_conversion_fn_null", "MPI_CONVERSION_FN_NULL");
 F08_CALLBACK(null_conversion, conversion_fn_null);
+F08_CALLBACK(null_conversion, conversion_fn_null_c);
 
 /* An executable that is not position-independent has its own address for that function, which only
  * a reference by the exported name yields. */

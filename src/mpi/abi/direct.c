@@ -18,6 +18,7 @@ double PMPI_Wtime(void)
 PROFILED(Wtime);
 FORTRAN_NAMES(PMPI_Wtime, wtime, WTIME, Wtime);
 FORTRAN_SPELLINGS(PMPI_Wtime, "mpi_wtime_f90", "MPI_WTIME_F90");
+F08_NAMES(PMPI_Wtime, wtime);
 
 double PMPI_Wtick(void)
 {
@@ -28,6 +29,7 @@ double PMPI_Wtick(void)
 PROFILED(Wtick);
 FORTRAN_NAMES(PMPI_Wtick, wtick, WTICK, Wtick);
 FORTRAN_SPELLINGS(PMPI_Wtick, "mpi_wtick_f90", "MPI_WTICK_F90");
+F08_NAMES(PMPI_Wtick, wtick);
 
 /* Only a profiler gives this a meaning. */
 int PMPI_Pcontrol(const int level, ...)
@@ -43,6 +45,8 @@ FORTRAN_NAMES(do_nothing, pcontrol, PCONTROL, Pcontrol);
 FORTRAN_NAMES(do_nothing, f_sync_reg, F_SYNC_REG, F_sync_reg);
 F08_NAMES(do_nothing, pcontrol);
 F08_NAMES(do_nothing, f_sync_reg);
+ALIAS(do_nothing, "mpi_f_sync_reg_f08ts_");
+ALIAS(do_nothing, F08_PROFILED "f_sync_reg_f08ts_");
 
 static MPI_Aint aint_add(const MPI_Aint *base, const MPI_Aint *disp)
 {
@@ -65,22 +69,7 @@ static int lacks_support(void)
 {
     return false;
 }
-ALIAS(lacks_support, "MPIX_Query_cuda_support");
-ALIAS(lacks_support, "MPIX_Query_rocm_support");
-
-/* The only session of MPI 4 is the null handle. */
-EXPORTED extern struct pvm_mpi_win ompi_mpi_instance_null;
-
-static MPI_Fint session_c2f(void *session)
-{
-    return session == &ompi_mpi_instance_null ? 0 : -1;
-}
-ALIAS(session_c2f, "MPI_Session_c2f");
-ALIAS(session_c2f, "PMPI_Session_c2f");
-
-static void *session_f2c(MPI_Fint session)
-{
-    return session == 0 ? &ompi_mpi_instance_null : NULL;
-}
-ALIAS(session_f2c, "MPI_Session_f2c");
-ALIAS(session_f2c, "PMPI_Session_f2c");
+C_NAMES(lacks_support, "MPIX_Query_cuda_support");
+C_NAMES(lacks_support, "MPIX_Query_hip_support");
+C_NAMES(lacks_support, "MPIX_Query_rocm_support");
+C_NAMES(lacks_support, "MPIX_Query_ze_support");

@@ -41,6 +41,12 @@ static inline int entry_check(void)
     return library.phase == LIBRARY_RUNNING ? MPI_SUCCESS : entry_wrong_phase();
 }
 
+/* MPICH's MPI_STATUS_IGNORE is not NULL. */
+static inline MPI_Status *entry_status(const MPI_Status *status)
+{
+    return status ? (MPI_Status *)status : MPI_STATUS_IGNORE;
+}
+
 static inline int entry_narrow(MPI_Count count)
 {
     return count > INT_MAX ? MPI_UNDEFINED : (int)count;

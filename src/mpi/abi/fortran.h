@@ -14,6 +14,11 @@
 /* Exports |function| under the string |symbol|, which may be the name of a macro in mpi.h. */
 #define ALIAS(function, symbol) ALIAS_NUMBERED(function, symbol, __COUNTER__)
 
+/* Exports |function| as a call of C and of its profiling interface. */
+#define C_NAMES(function, symbol)                                                                  \
+    ALIAS(function, symbol);                                                                       \
+    ALIAS(function, "P" symbol)
+
 /* Exports |function| under each spelling that Fortran compilers give to a name. */
 #define FORTRAN_SPELLINGS(function, lower, upper)                                                  \
     ALIAS(function, lower);                                                                        \
@@ -30,9 +35,14 @@
     FORTRAN_PREFIXED(function, "mpi_", "MPI_", #lower, #upper, #mixed);                            \
     FORTRAN_PREFIXED(function, "pmpi_", "PMPI_", #lower, #upper, #mixed)
 /* The same for the module mpi_f08, and for one of its predefined callbacks. */
+#ifdef PVM_MPICH
+#define F08_PROFILED "pmpir_"
+#else
+#define F08_PROFILED "pmpi_"
+#endif
 #define F08_NAMES(function, lower)                                                                 \
     ALIAS(function, "mpi_" #lower "_f08_");                                                        \
-    ALIAS(function, "pmpi_" #lower "_f08_")
+    ALIAS(function, F08_PROFILED #lower "_f08_")
 #define F08_CALLBACK(function, lower) ALIAS(function, "__mpi_f08_callbacks_MOD_mpi_" #lower)
 
 /* gfortran's description of a derived type. */
@@ -43,6 +53,23 @@ struct fortran_type {
     void (*copy)(const void *from, void *to);
     void *finalize, *deallocate;
 };
+
+/* Fortran's special arguments are variables, which are known by their addresses. */
+enum fortran_special {
+    FORTRAN_BOTTOM,
+    FORTRAN_IN_PLACE,
+    FORTRAN_STATUS_IGNORE,
+    FORTRAN_STATUSES_IGNORE,
+    FORTRAN_UNWEIGHTED,
+    FORTRAN_WEIGHTS_EMPTY,
+    FORTRAN_ERRCODES_IGNORE,
+    FORTRAN_ARGV_NULL,
+    FORTRAN_ARGVS_NULL,
+    FORTRAN_SPECIALS
+};
+
+/* Each binary interface has its own file with this function. */
+bool fortran_is(const void *address, enum fortran_special special);
 
 /* These translate special arguments such as MPI_IN_PLACE, and return all others unchanged. */
 void *fortran_buffer(const void *buffer);

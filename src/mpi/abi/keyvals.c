@@ -9,15 +9,15 @@ typedef void procedure(void);
 static int copy_in_c(const struct keyval *key, struct object *owner, struct value *value,
                      bool *keep)
 {
-    void *handle = handle_of(owner, NULL), *state = key->state.pointer;
+    void *state = key->state.pointer;
     void *in = value_in_c(value), *out = NULL;
     int flag = false, error;
     if (owner->kind == OBJECT_COMM)
-        error = ((MPI_Comm_copy_attr_function *)key->copy_function)(handle, key->number, state, in,
-                                                                    &out, &flag);
+        error = ((MPI_Comm_copy_attr_function *)key->copy_function)(
+            HANDLE_OF(owner, COMM), key->number, state, in, &out, &flag);
     else
-        error = ((MPI_Type_copy_attr_function *)key->copy_function)(handle, key->number, state, in,
-                                                                    &out, &flag);
+        error = ((MPI_Type_copy_attr_function *)key->copy_function)(
+            HANDLE_OF(owner, DATATYPE), key->number, state, in, &out, &flag);
     *keep = flag;
     /* A value that the callback merely passes on keeps the form in which it was set. */
     if (out != in)
@@ -27,15 +27,15 @@ static int copy_in_c(const struct keyval *key, struct object *owner, struct valu
 
 static int drop_in_c(const struct keyval *key, struct object *owner, struct value *value)
 {
-    void *handle = handle_of(owner, NULL), *state = key->state.pointer;
+    void *state = key->state.pointer;
     if (owner->kind == OBJECT_COMM)
-        return ((MPI_Comm_delete_attr_function *)key->delete_function)(handle, key->number,
-                                                                       value_in_c(value), state);
+        return ((MPI_Comm_delete_attr_function *)key->delete_function)(
+            HANDLE_OF(owner, COMM), key->number, value_in_c(value), state);
     if (owner->kind == OBJECT_WIN)
-        return ((MPI_Win_delete_attr_function *)key->delete_function)(handle, key->number,
-                                                                      value_in_c(value), state);
-    return ((MPI_Type_delete_attr_function *)key->delete_function)(handle, key->number,
-                                                                   value_in_c(value), state);
+        return ((MPI_Win_delete_attr_function *)key->delete_function)(
+            HANDLE_OF(owner, WIN), key->number, value_in_c(value), state);
+    return ((MPI_Type_delete_attr_function *)key->delete_function)(
+        HANDLE_OF(owner, DATATYPE), key->number, value_in_c(value), state);
 }
 
 /* Fortran's callbacks get the state and the values as INTEGER if MPI_KEYVAL_CREATE made the key,
@@ -134,31 +134,7 @@ int api_fortran_keyval_create(procedure *copy, procedure *drop, int *keyval, int
                   (struct value){.form = VALUE_INTEGER, .integer = state});
 }
 
-/* The predefined callbacks. */
-
-#define C_CALLBACKS(prefix, type)                                                                  \
-    int OMPI_C_##prefix##_NULL_COPY_FN(type owner, int keyval, void *state, void *in, void *out,   \
-                                       int *flag)                                                  \
-    {                                                                                              \
-        *flag = false;                                                                             \
-        return MPI_SUCCESS;                                                                        \
-    }                                                                                              \
-    int OMPI_C_##prefix##_DUP_FN(type owner, int keyval, void *state, void *in, void *out,         \
-                                 int *flag)                                                        \
-    {                                                                                              \
-        *(void **)out = in;                                                                        \
-        *flag = true;                                                                              \
-        return MPI_SUCCESS;                                                                        \
-    }                                                                                              \
-    int OMPI_C_##prefix##_NULL_DELETE_FN(type owner, int keyval, void *value, void *state)         \
-    {                                                                                              \
-        return MPI_SUCCESS;                                                                        \
-    }
-
-C_CALLBACKS(MPI, MPI_Comm)
-C_CALLBACKS(MPI_COMM, MPI_Comm)
-C_CALLBACKS(MPI_TYPE, MPI_Datatype)
-C_CALLBACKS(MPI_WIN, MPI_Win)
+/* Fortran's predefined callbacks. */
 
 static void null_copy(MPI_Fint *owner, MPI_Fint *keyval, void *state, void *in, void *out,
                       MPI_Fint *flag, MPI_Fint *ierror)

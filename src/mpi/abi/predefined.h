@@ -12,11 +12,13 @@
 extern struct message message_no_proc;
 
 struct predefined {
-    void *handle;
-    int number; /* in Fortran, or -1 */
+    void *object;
+    void *symbol;    /* NULL in MPICH's interface */
+    MPI_Fint number; /* or -1 */
 };
 
-/* Has no null handles, and ends with NULL. */
+/* Has no null handles, and ends with an entry without an object. */
 extern const struct predefined predefined_handles[];
+extern const MPI_Fint predefined_nulls[OBJECT_KINDS];
 
 #endif

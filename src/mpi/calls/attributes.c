@@ -11,6 +11,16 @@
 #include "runtime/world.h"
 #include "window/win.h"
 
+/* In MPICH's interface, Fortran's predefined keys are those of C plus 1. */
+static bool is_key(int keyval, int predefined)
+{
+#ifdef PVM_MPICH
+    if (keyval == predefined + 1)
+        return true;
+#endif
+    return keyval == predefined;
+}
+
 /* Every communicator has the predefined attributes. Returns NULL for another key. */
 static struct value *predefined_of_comm(int keyval)
 {
@@ -22,7 +32,7 @@ static struct value *predefined_of_comm(int keyval)
                       {MPI_UNIVERSE_SIZE, world.universe}};
     static struct value values[ARRAY_LEN(attributes)];
     for (size_t i = 0; i < ARRAY_LEN(attributes); i++) {
-        if (keyval == attributes[i].keyval) {
+        if (is_key(keyval, attributes[i].keyval)) {
             values[i] = (struct value){.form = VALUE_INTEGER, .integer = attributes[i].number};
             return &values[i];
         }
@@ -35,7 +45,7 @@ static struct value *predefined_of_win(struct win *win, int keyval)
     static const int keyvals[ARRAY_LEN(win->predefined)] = {
         MPI_WIN_BASE, MPI_WIN_SIZE, MPI_WIN_DISP_UNIT, MPI_WIN_CREATE_FLAVOR, MPI_WIN_MODEL};
     for (size_t i = 0; i < ARRAY_LEN(keyvals); i++)
-        if (keyval == keyvals[i])
+        if (is_key(keyval, keyvals[i]))
             return &win->predefined[i];
     return NULL;
 }

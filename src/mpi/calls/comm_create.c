@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The calls that create communicators. Each is one allgather of the members' new contexts. */
 #include "base/mem.h"
+#include "base/str.h"
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "calls/blocks.h"
 #include "runtime/attributes.h"
 #include "runtime/collective.h"
+#include "runtime/info.h"
 #include "runtime/topology.h"
 #include "runtime/world.h"
 
@@ -65,6 +67,12 @@ int api_comm_idup(struct comm *comm, struct comm **result, struct request **requ
     if (error != MPI_SUCCESS && request)
         api_request_free(request);
     return deliver(copy, error, result);
+}
+
+int api_comm_idup_with_info(struct comm *comm, struct info *info, struct comm **result,
+                            struct request **request)
+{
+    return api_comm_idup(comm, result, request);
 }
 
 int api_comm_dup(struct comm *comm, struct comm **result)
@@ -162,6 +170,14 @@ static int colour_of_computer(const struct comm *comm)
 int api_comm_split_type(struct comm *parent, int type, int key, struct info *info,
                         struct comm **result)
 {
+#ifdef MPI_COMM_TYPE_HW_GUIDED
+    /* The only hardware that PVM knows is the host. */
+    const char *resource = info_find(info, "mpi_hw_resource_type");
+    if (type == MPI_COMM_TYPE_HW_GUIDED && resource && str_equal(resource, "mpi_shared_memory"))
+        type = MPI_COMM_TYPE_SHARED;
+    else if (type == MPI_COMM_TYPE_HW_GUIDED || type == MPI_COMM_TYPE_HW_UNGUIDED)
+        type = MPI_UNDEFINED;
+#endif
     if (type != MPI_COMM_TYPE_SHARED && type != MPI_UNDEFINED)
         return FAIL(MPI_ERR_ARG, "the only type of split is MPI_COMM_TYPE_SHARED, and not %d",
                     type);

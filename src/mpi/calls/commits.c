@@ -57,6 +57,8 @@ static void check_requests(void)
                        "the commit.");
         if (request->posting.kind == REQUEST_ONE_SIDED)
             world_fail("a one-sided call is unfinished. Wait for its request before the commit.");
+        if (request->posting.kind == REQUEST_EXCHANGE)
+            world_fail("MPI_Isendrecv() is unfinished. Wait for its request before the commit.");
         if (has_message(request))
             refuse_message(&request->transfer.entry.envelope,
                            "has an unfinished receive. Wait for its request before the commit.");

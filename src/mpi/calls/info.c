@@ -26,6 +26,16 @@ int api_info_dup(struct info *info, struct info **newinfo)
     return error;
 }
 
+int api_info_create_env(int argc, char *argv[], struct info **info)
+{
+    return api_info_dup(&info_env, info);
+}
+
+int api_fortran_info_create_env(struct info **info)
+{
+    return api_info_dup(&info_env, info);
+}
+
 int api_info_free(struct info **info)
 {
     if (*info == &info_env)
@@ -75,6 +85,14 @@ int api_info_get_string(struct info *info, const char *key, int *buflen, char *v
     if (found)
         *buflen = (int)strlen(found) + 1;
     return info_check_key(key);
+}
+
+/* Fortran's lengths count no NUL. */
+int api_fortran_info_get_string(struct info *info, const char *key, int *buflen, char *value,
+                                int *flag)
+{
+    TRY(api_info_get(info, key, *buflen, value, flag));
+    return api_info_get_valuelen(info, key, buflen, flag);
 }
 
 int api_info_get_valuelen(struct info *info, const char *key, int *valuelen, int *flag)

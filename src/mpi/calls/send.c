@@ -195,6 +195,79 @@ int api_irecv(void *items, MPI_Count count, struct datatype *type, int source, i
         &(struct posting){REQUEST_RECEIVE, items, count, type, source, tag, comm}, request);
 }
 
+/* The two transfers of a request that sends and receives. */
+struct exchange {
+    struct request *request;
+    struct transfer send, receive;
+    int pending; /* each transfer counts, and so does the call that starts them */
+    char copy[]; /* of the items to send, if the receive replaces them */
+};
+
+static void end_transfer(struct exchange *exchange)
+{
+    if (--exchange->pending > 0)
+        return;
+    struct request *request = exchange->request;
+    datatype_release(exchange->send.type);
+    request->transfer = exchange->receive;
+    request->posting.kind = REQUEST_RECEIVE;
+    mem_free(exchange);
+    request_complete(request);
+}
+
+static void end_send(struct transfer *send)
+{
+    end_transfer(CONTAINER_OF(send, struct exchange, send));
+}
+
+static void end_receive(struct transfer *receive)
+{
+    end_transfer(CONTAINER_OF(receive, struct exchange, receive));
+}
+
+static int start_exchange(struct posting out, const struct posting *in, bool replaces,
+                          struct request **request)
+{
+    TRY(check_posting(&out));
+    TRY(check_posting(in));
+    const size_t bytes = replaces && out.rank != MPI_PROC_NULL ? (size_t)out.count * out.type->size
+                                                               : 0;
+    struct exchange *exchange = world_alloc(sizeof(*exchange) + bytes);
+    if (replaces) {
+        datatype_pack(out.type, out.items, 0, exchange->copy, bytes);
+        out.items = exchange->copy;
+        out.count = (MPI_Count)bytes;
+        out.type = datatype_byte();
+    }
+    object_hold(&out.type->object);
+    exchange->request = *request = request_new(in);
+    exchange->pending = 3;
+    (*request)->posting.kind = REQUEST_EXCHANGE;
+    request_begin(*request);
+    posting_start(&out, &exchange->send, end_send);
+    posting_start(in, &exchange->receive, end_receive);
+    end_transfer(exchange);
+    return MPI_SUCCESS;
+}
+
+int api_isendrecv(const void *from, MPI_Count from_count, struct datatype *from_type, int dest,
+                  int send_tag, void *to, MPI_Count to_count, struct datatype *to_type, int source,
+                  int receive_tag, struct comm *comm, struct request **request)
+{
+    const struct posting out = {REQUEST_SEND, from, from_count, from_type, dest, send_tag, comm};
+    const struct posting in = {REQUEST_RECEIVE, to, to_count, to_type, source, receive_tag, comm};
+    return start_exchange(out, &in, false, request);
+}
+
+int api_isendrecv_replace(void *items, MPI_Count count, struct datatype *type, int dest,
+                          int send_tag, int source, int receive_tag, struct comm *comm,
+                          struct request **request)
+{
+    const struct posting out = {REQUEST_SEND, items, count, type, dest, send_tag, comm};
+    const struct posting in = {REQUEST_RECEIVE, items, count, type, source, receive_tag, comm};
+    return start_exchange(out, &in, true, request);
+}
+
 /* ---- persistent ---- */
 
 static int make_persistent(const struct posting *posting, struct request **request)

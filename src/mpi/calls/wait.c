@@ -250,7 +250,8 @@ int api_cancel(struct request **slot)
         return FAIL(MPI_ERR_REQUEST, "a collective call cannot be cancelled");
     if (request->hooks)
         return request->hooks->cancel(request->hooks, request->is_complete);
-    if (!is_pending(request) || request->posting.kind == REQUEST_ONE_SIDED)
+    if (!is_pending(request) || request->posting.kind == REQUEST_ONE_SIDED ||
+        request->posting.kind == REQUEST_EXCHANGE)
         return MPI_SUCCESS;
     if (request->posting.kind == REQUEST_RECEIVE)
         message_cancel_receive(&request->transfer);

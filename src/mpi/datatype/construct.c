@@ -54,7 +54,8 @@ static enum derive_result make_list(const struct contents *contents, struct data
             result = DERIVE_TOO_LARGE;
     }
     if (result == DERIVE_DONE)
-        result = derive(blocks, count, 1, 0, made);
+        result = contents->combiner == COMBINER_STRUCT ? derive_struct(blocks, count, made)
+                                                       : derive(blocks, count, 1, 0, made);
     mem_free(blocks);
     return result;
 }

@@ -7,6 +7,8 @@
 
 #include <stdckdint.h>
 
+bool derive_follows_mpich;
+
 /* The lowest or highest of some places. A marked bound overrides all that are not. */
 struct bound {
     enum { BOUND_NONE, BOUND_PLAIN, BOUND_MARKED } rank;
@@ -102,14 +104,14 @@ static void keep_block(struct datatype *type, struct block block, size_t offset)
     type->blocks[type->block_count++] = block;
 }
 
-static void set_bounds(struct datatype *type, struct measure *measure)
+static void set_bounds(struct datatype *type, struct measure *measure, bool is_padded)
 {
     const ptrdiff_t alignment = (ptrdiff_t)type->alignment;
     type->has_lb = measure->lb.rank == BOUND_MARKED;
     type->has_ub = measure->ub.rank == BOUND_MARKED;
     type->lb = measure->lb.at;
     type->extent = distance(measure, measure->lb, measure->ub);
-    if (!type->has_ub && type->extent % alignment > 0)
+    if (is_padded && !type->has_ub && type->extent % alignment > 0)
         type->extent = plus(measure, type->extent, alignment - type->extent % alignment);
     plus(measure, type->lb, type->extent);
     type->true_lb = measure->true_lb.at;
@@ -123,7 +125,8 @@ static void judge_density(struct datatype *type)
 }
 
 /* Keeps only the blocks that have data. The others can still move the bounds. */
-static enum derive_result fill(struct datatype *type, const struct block *blocks, size_t count)
+static enum derive_result fill(struct datatype *type, const struct block *blocks, size_t count,
+                               bool is_padded)
 {
     struct measure measure = {0};
     type->blocks = mem_calloc(count, sizeof(*blocks));
@@ -138,7 +141,7 @@ static enum derive_result fill(struct datatype *type, const struct block *blocks
     }
     type->size = (size_t)times(&measure, type->repeats, measure.size);
     type->external_size = (size_t)times(&measure, type->repeats, measure.external_size);
-    set_bounds(type, &measure);
+    set_bounds(type, &measure, is_padded);
     if (measure.has_overflowed)
         return DERIVE_TOO_LARGE;
     if (type->size > 0 && !strips_compile(type))
@@ -147,15 +150,15 @@ static enum derive_result fill(struct datatype *type, const struct block *blocks
     return DERIVE_DONE;
 }
 
-enum derive_result derive(const struct block *blocks, size_t count, size_t repeats,
-                          ptrdiff_t stride, struct datatype **made)
+static enum derive_result make(const struct block *blocks, size_t count, size_t repeats,
+                               ptrdiff_t stride, bool is_padded, struct datatype **made)
 {
     struct datatype *type = mem_alloc(sizeof(*type));
     if (!type)
         return DERIVE_NO_MEMORY;
     *type = (struct datatype){.repeats = repeats, .stride = stride, .alignment = 1};
     object_init(&type->object, OBJECT_DATATYPE);
-    const enum derive_result result = fill(type, blocks, count);
+    const enum derive_result result = fill(type, blocks, count, is_padded);
     if (result == DERIVE_DONE)
         *made = type;
     else
@@ -163,10 +166,21 @@ enum derive_result derive(const struct block *blocks, size_t count, size_t repea
     return result;
 }
 
+enum derive_result derive(const struct block *blocks, size_t count, size_t repeats,
+                          ptrdiff_t stride, struct datatype **made)
+{
+    return make(blocks, count, repeats, stride, !derive_follows_mpich, made);
+}
+
+enum derive_result derive_struct(const struct block *blocks, size_t count, struct datatype **made)
+{
+    return make(blocks, count, 1, 0, count > 1 || !derive_follows_mpich, made);
+}
+
 void derive_resize(struct datatype *type, ptrdiff_t lb, ptrdiff_t extent)
 {
     type->lb = lb;
     type->extent = extent;
-    type->has_lb = type->has_ub = true;
+    type->has_lb = type->has_ub = !derive_follows_mpich;
     judge_density(type);
 }

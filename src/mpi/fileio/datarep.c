@@ -62,6 +62,11 @@ static size_t stored_size(void *context, struct datatype *predefined)
     const struct datarep *datarep = scaling->datarep;
     if (datarep == &external32)
         return predefined->external_size;
+    if (!object_is_predefined(&predefined->object)) {
+        scaling->error = FAIL(MPI_ERR_CONVERSION,
+                              "the representation \"%s\" needs a contiguous array", datarep->name);
+        return 1;
+    }
     MPI_Aint bytes = 0;
     if (datarep->measure(datarep, predefined, &bytes) == MPI_SUCCESS && bytes > 0)
         return (size_t)bytes;

@@ -40,14 +40,14 @@ class Entry:
         return name
 
     def to_object(self, kind: str, handle: str) -> str:
-        return f"handle_object({handle})"
+        return f"HANDLE_OBJECT({handle}, {kind.upper()})"
 
     def to_handle(self, kind: str, pointer: str) -> str:
-        return f"handle_of({pointer}, MPI_{kind.upper()}_NULL)"
+        return f"HANDLE_OF({pointer}, {kind.upper()})"
 
     def is_invalid(self, kind: str, handle: str) -> str:
         """The condition for a handle that is neither null nor an object."""
-        return f"!{handle}"
+        return f"{handle} != MPI_{kind.upper()}_NULL"
 
     def require(self, failure: str, error: str, p: Parameter) -> None:
         self.checks.append(f'if ({failure}) error = entry_invalid(MPI_ERR_{error}, "{p.name}");')
@@ -56,10 +56,12 @@ class Entry:
         """Adds what |p| needs to the body, and returns the argument for the api_ function."""
         if p.is_handle:
             return self.handles(p) if p.is_array else self.handle(p)
-        is_pointer = p.is_output or p.is_function or p.type in ("string", "Status")
-        may_be_null = (p.is_optional or p.is_array or p.type == "buffer" or
-                       (p.type == "Status" and not p.is_input))
-        if is_pointer and not may_be_null:
+        if p.type == "Status" and not p.is_input:
+            return f"entry_status({p.name})"
+        if p.type == "Status":
+            self.require(f"entry_status({p.name}) == MPI_STATUS_IGNORE", "ARG", p)
+        is_pointer = p.is_output or p.is_function or p.type == "string"
+        if is_pointer and not (p.is_optional or p.is_array or p.type in ("buffer", "Status")):
             self.require(f"!{p.name}", "ARG", p)
         return self.widen(p) if p.widened else p.name
 
@@ -172,11 +174,16 @@ class FortranEntry(Entry):
     """Fortran passes everything by reference, and the lengths of strings at the end."""
     sendbuf = "fortran_buffer(sendbuf)"
 
+    def declaration(self, p: Parameter) -> str:
+        if p.is_handle or p.type == "Status":
+            return f"MPI_Fint *{p.name}"
+        return p.declaration("*" + p.name if is_by_value(p) else p.name)
+
     def value(self, name: str) -> str:
         return "*" + name
 
     def to_object(self, kind: str, handle: str) -> str:
-        return f"object_by_number(OBJECT_{kind.upper()}, {handle})"
+        return f"handle_by_number({handle}, OBJECT_{kind.upper()})"
 
     def to_handle(self, kind: str, pointer: str) -> str:
         return f"handle_number({pointer}, OBJECT_{kind.upper()})"
@@ -218,6 +225,9 @@ class FortranEntry(Entry):
             self.cleanup.append(f"free({name}_);")
         else:
             found = " && *flag" if self.call.parameters[-1].name == "flag" else ""
+            if any(other.name == "buflen" for other in self.call.parameters):
+                self.locals.append("const bool has_room = *buflen > 0;")
+                found += " && has_room"
             self.locals.append(f'char {name}_[{p.length} + 1] = "";')
             self.results.append(
                 f"if (!error{found}) fortran_write_string({name}, {name}_length, {name}_);")
@@ -256,12 +266,6 @@ def is_by_value(p: Parameter) -> bool:
     return not any(sign in p.declaration("") for sign in "*[")
 
 
-def fortran_declaration(p: Parameter) -> str:
-    if p.is_handle or p.type == "Status":
-        return f"MPI_Fint *{p.name}"
-    return p.declaration("*" + p.name if is_by_value(p) else p.name)
-
-
 def function(head: str, statements: list[str]) -> str:
     return "\n".join([head, "{", *("    " + statement for statement in statements), "}"])
 
@@ -274,49 +278,68 @@ def extension_names(call: Call, own: str, *symbols: str) -> list[str]:
             for prefix in ("", "p" if symbol.islower() else "P")]
 
 
+def tool_body(call: Call) -> list[str]:
+    """The calls of MPI_T have no handles of MPI, no lock and no error handler."""
+    if call.tool_error:
+        return [f"return tool_fail(MPI_T_ERR_{call.tool_error});"]
+    return [f"return {call.function}({', '.join(p.name for p in call.parameters)});"]
+
+
 def c_entry(call: Call) -> str:
     parameters = ", ".join(p.declaration(p.name) for p in call.parameters) or "void"
     head = f"int PMPI_{call.name}({parameters})"
-    return "\n".join([function(head, Entry(call).body() + ["return error;"]),
-                      f"PROFILED({call.name});",
+    body = tool_body(call) if "tool" in call.properties else Entry(call).body() + ["return error;"]
+    return "\n".join([function(head, body), f"PROFILED({call.name});",
                       *extension_names(call, "PMPI_" + call.name, f"MPIX_{call.name}"), ""])
 
 
-def refused_symbol(symbol: str, feature: str) -> str:
+def bare_entry(symbol: str, result: str) -> str:
+    """For a function that does not look at its arguments."""
     name = symbol.lower()
-    return (function(f"static int {name}(void)",
-                     [f'return entry_refuse("{symbol}", "{feature}", NULL);']) +
+    return (function(f"static int {name}(void)", [f"return {result};"]) +
             f'\nALIAS({name}, "{symbol}");\nALIAS({name}, "P{symbol}");\n')
 
 
-def refused_in_fortran(symbol: str, feature: str) -> str:
+def refused_in_fortran(symbol: str, feature: str, names: list[str]) -> str:
     """The place of |ierror| is unknown, so this ends the run even if the error handler returns."""
-    name = symbol.lower()
-    return (function(f"static void fortran_{name}(void)",
+    own = "refuse_" + symbol.lower()
+    return (function(f"static void {own}(void)",
                      [f'pvm_mpi_refuse_fatally("{symbol}", "{feature}");']) +
-            "".join(f'\nALIAS(fortran_{name}, "{prefix}{name}{suffix}");'
-                    for prefix in ("", "p") for suffix in ("_", "_f08_")) + "\n")
+            "".join(f'\nALIAS({own}, "{name}");' for name in names) + "\n")
+
+
+def sizeof_function(own: str, size: int) -> str:
+    return function(f"static void {own}(void *x, MPI_Fint *size, MPI_Fint *ierror)",
+                    [f"*size = {size};", "if (ierror) *ierror = MPI_SUCCESS;"])
 
 
 def sizeof_entry(name: str, size: int) -> str:
     """Open MPI has a procedure for each type and rank. None of them needs to look at |x|."""
     ranks = ["scalar", *(f"r{rank}" for rank in range(1, 16))]
     return "\n".join([
-        function(f"static void sizeof_{name}(void *x, MPI_Fint *size, MPI_Fint *ierror)",
-                 [f"*size = {size};", "if (ierror) *ierror = MPI_SUCCESS;"]),
+        sizeof_function("sizeof_" + name, size),
         *(f'ALIAS(sizeof_{name}, "{prefix}_sizeof_{name}_{rank}_");'
           for prefix in ("mpi", "pmpi") for rank in ranks)])
 
 
+def fortran_function(entry: FortranEntry, own: str) -> str:
+    call = entry.call
+    parameters = [*map(entry.declaration, call.parameters), "MPI_Fint *ierror",
+                  *(f"int {p.name}_length" for p in call.parameters if p.has_hidden_length)]
+    return function(f"static void {own}({', '.join(parameters)})",
+                    entry.body() + ["if (ierror) *ierror = error;"])
+
+
+def fortran_names(call: Call, own: str) -> str:
+    return f"FORTRAN_NAMES({own}, {call.name.lower()}, {call.name.upper()}, {call.name});"
+
+
 def fortran_entry(call: Call) -> str:
-    parameters = [*map(fortran_declaration, call.parameters), "MPI_Fint *ierror",
-                  *(f"int {p.name}_length" for p in call.parameters if p.type in table.TEXT_TYPES)]
     name = call.name.lower()
     own = ("fortran_" if call.in_fortran else "f08_") + name
-    lines = [function(f"static void {own}({', '.join(parameters)})",
-                      FortranEntry(call).body() + ["if (ierror) *ierror = error;"])]
+    lines = [fortran_function(FortranEntry(call), own)]
     if call.in_fortran:
-        lines.append(f"FORTRAN_NAMES({own}, {name}, {name.upper()}, {call.name});")
+        lines.append(fortran_names(call, own))
     if call.in_f08:
         lines.append(f"F08_NAMES({own}, {name});")
     lines += extension_names(call, own, f"mpix_{name}_", f"mpix_{name}_f08_")
@@ -324,20 +347,37 @@ def fortran_entry(call: Call) -> str:
 
 
 def source(entries: list[str]) -> str:
-    return "\n".join(["/* Generated from interface/calls.txt. */", '#include "abi/fortran.h"',
-                      '#include "calls/api.h"', '#include "calls/collective_lengths.h"',
-                      '#include "abi/fortran_strings.h"', '#include "runtime/collective.h"',
-                      "#include <stdlib.h>", "", *entries, ""])
+    headers = ["abi/descriptor.h", "abi/fortran.h", "abi/fortran_strings.h", "calls/api.h",
+               "calls/collective_lengths.h", "calls/tool.h", "runtime/collective.h"]
+    return "\n".join(["/* Generated from interface/calls.txt. */",
+                      *(f'#include "{header}"' for header in headers), "#include <stdlib.h>", "",
+                      *entries, ""])
+
+
+def is_common(call: Call) -> bool:
+    return not (call.is_large or call.missing or call.properties & {"tool", "persistent"})
 
 
 def c_entries() -> str:
-    return source([*(c_entry(call) for call in table.calls() if call.in_c),
-                   *(refused_symbol(*entry) for entry in table.refused_symbols().items())])
+    return source([c_entry(call) for call in table.calls() if call.in_c and is_common(call)])
+
+
+def rare_entries(abi: table.Abi) -> str:
+    """The rest of C, which is less optimised."""
+    return source([
+        *(c_entry(call) for call in table.calls() if call.in_c and not is_common(call)),
+        *(bare_entry(symbol, f'entry_refuse("{symbol}", "{feature}", NULL)')
+          for symbol, feature in table.listed_symbols(abi, "refused").items()),
+        *(bare_entry(symbol, f"tool_fail(MPI_T_ERR_{error})")
+          for symbol, error in table.listed_symbols(abi, "tool").items())])
 
 
 def fortran_entries() -> str:
-    refused = table.refused_symbols() | {"MPI_Info_get_string": "this call in Fortran"}
+    refused = table.listed_symbols(table.OPEN_MPI, "refused")
     return source([*(fortran_entry(call) for call in table.calls()
                      if call.in_fortran or call.in_f08),
-                   *(refused_in_fortran(*entry) for entry in refused.items()),
+                   *(refused_in_fortran(symbol, feature, [
+                       prefix + symbol.lower() + suffix
+                       for prefix in ("", "p") for suffix in ("_", "_f08_")])
+                     for symbol, feature in refused.items()),
                    *(sizeof_entry(name, size) for name, (_, size) in table.SIZEOF_TYPES.items())])

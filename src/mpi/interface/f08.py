@@ -137,13 +137,19 @@ def type_objects(owner: str, kind: str) -> Iterator[str]:
            f".bytes = sizeof({type_}), .initial = &{prefix}def_init_{name}, .copy = {copy}}};")
 
 
-def objects_c() -> str:
-    lines = ["/* Generated from interface/constants.txt. */", '#include "abi/fortran.h"']
+def common_functions() -> list[str]:
+    lines = ["/* Generated from the table of constants. */", '#include "abi/fortran.h"']
     for name, type_ in ("handle", "MPI_Fint"), ("status", "MPI_Status"):
         lines.append(f"static void copy_{name}(const void *from, void *to) "
                      f"{{ memcpy(to, from, sizeof({type_})); }}")
     for name, operator in OPERATORS.items():
         lines.append(f"static int {name}(MPI_Fint *a, MPI_Fint *b) {{ return *a {operator} *b; }}")
+    return lines
+
+
+def objects_c() -> str:
+    lines = common_functions()
+    for name in OPERATORS:
         lines += [f'ALIAS({name}, "__{owner}_MOD_ompi_{kind.lower()}_op_{name}");'
                   for owner in TYPE_MODULES for kind in table.KINDS]
     numbers = {handle.name.lower(): handle.number for handle in table.handles() if handle.name}

@@ -1,6 +1,6 @@
 generate = [find_program('python3'), '-B', files('generate.py'), '@OUTPUT@']
-generator_files = files('calls.txt', 'constants.txt', 'mpi.h.in', 'entries.py', 'f08.py',
-                        'fortran.py', 'headers.py', 'table.py')
+generator_files = files('calls.txt', 'constants.txt', 'mpich_constants.txt', 'mpi.h.in',
+                        'entries.py', 'f08.py', 'fortran.py', 'headers.py', 'mpich.py', 'table.py')
 mpi_h = custom_target(output: 'mpi.h', command: generate, depend_files: generator_files,
                       install: true, install_dir: mpi_dir / 'include')
 mpif_h = custom_target(output: 'mpif.h', command: generate, depend_files: generator_files,

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Reads calls.txt and constants.txt, which describe their own formats."""
+"""Reads calls.txt and the tables of constants, which describe their own formats."""
 import dataclasses
 import functools
 import pathlib
@@ -7,6 +7,19 @@ import re
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).parent
+
+
+@dataclasses.dataclass(frozen=True)
+class Abi:
+    """The binary interface of another MPI."""
+    name: str  # is also a property of the calls that only it has
+    constants: str  # the file that has its numbers
+    in_place: int  # the address that MPI_IN_PLACE is
+    status_ignore: int
+
+
+OPEN_MPI = Abi("openmpi", "constants.txt", 1, 0)
+MPICH = Abi("mpich", "mpich_constants.txt", -1, 1)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -83,6 +96,11 @@ class Parameter:
     def is_array(self) -> bool:
         return self.length is not None and self.type != "string"
 
+    @property
+    def has_hidden_length(self) -> bool:
+        """Fortran passes the length of a string after all arguments."""
+        return self.type in TEXT_TYPES
+
     def declaration(self, name: str) -> str:
         """In C, as mpi.h has it."""
         if self.type in FIXED_TYPES:
@@ -112,6 +130,7 @@ class Call:
     parameters: tuple[Parameter, ...]
     properties: frozenset[str]
     missing: str  # the feature for whose lack it is refused, or ""
+    tool_error: str  # the error class with which this call of MPI_T always fails, or ""
     function: str  # which implements it
 
     @property
@@ -128,7 +147,11 @@ class Call:
 
     @property
     def in_f08(self) -> bool:
-        return not self.properties & {"c", "old"} and not self.is_large
+        return self.in_f08_of_mpich and not self.is_large
+
+    @property
+    def in_f08_of_mpich(self) -> bool:
+        return not self.properties & {"c", "old"}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -137,7 +160,7 @@ class Handle:
     kind: str
     name: str  # "" if mpi.h does not have it
     number: int  # -1 if Fortran does not have it
-    symbol: str
+    symbol: str  # "-" in MPICH's interface
     address: str  # of the object, in C; "" for a null handle
 
 
@@ -172,7 +195,7 @@ def large_form(call: Call) -> Call:
 def calls() -> list[Call]:
     found: list[Call] = []
     for heading, line in sections("calls.txt"):
-        words, _, missing = heading.partition(": ")
+        words, _, detail = heading.partition(": ")
         properties = frozenset(words.split())
         name, _, rest = line.partition(" ")
         if "symbols" in properties:
@@ -188,7 +211,8 @@ def calls() -> list[Call]:
         else:
             prefix = "api_fortran_" if "fortran" in properties else "api_"
             parameters = tuple(parse_parameter(text) for text in rest.split(", ") if text)
-            call = Call(name, parameters, properties, missing, prefix + name.lower())
+            missing, tool_error = ("", detail) if "tool" in properties else (detail, "")
+            call = Call(name, parameters, properties, missing, tool_error, prefix + name.lower())
         found.append(call)
         is_plain = "old" in properties or rest.endswith("_c")
         if any(p.widened for p in call.parameters) and not is_plain:
@@ -196,36 +220,47 @@ def calls() -> list[Call]:
     return found
 
 
-def refused_symbols() -> dict[str, str]:
-    """The functions beyond MPI 3.1 that Open MPI exports, each with its feature."""
-    return {symbol: heading.partition(": ")[2] for heading, line in sections("calls.txt")
-            if heading.startswith("symbols") for symbol in line.split()}
+def listed_symbols(abi: Abi, word: str) -> dict[str, str]:
+    """The entries under the headings that have this |word|, each with the text after the colon."""
+    other = MPICH if abi is OPEN_MPI else OPEN_MPI
+    found = {}
+    for heading, line in sections("calls.txt"):
+        words, _, detail = heading.partition(": ")
+        if {"symbols", word} <= set(words.split()) and other.name not in words.split():
+            found.update(dict.fromkeys(line.split(), detail))
+    return found
 
 
-def integers() -> dict[str, int]:
-    entries = (entry.split("=") for heading, line in sections("constants.txt") if heading == "int"
+def parse_number(text: str) -> int:
+    """Hexadecimal numbers are the bits of an int."""
+    return (int(text, 0) + 2**31) % 2**32 - 2**31
+
+
+def integers(abi: Abi = OPEN_MPI) -> dict[str, int]:
+    entries = (entry.split("=") for heading, line in sections(abi.constants) if heading == "int"
                for entry in line.split())
-    return {name: int(value) for name, value in entries}
+    return {name: parse_number(value) for name, value in entries}
 
 
-def handles() -> list[Handle]:
+def handles(abi: Abi = OPEN_MPI) -> list[Handle]:
     found = []
-    for kind, line in sections("constants.txt"):
+    for kind, line in sections(abi.constants):
         if kind not in KINDS:
             continue
-        name, number, symbol, address = (*line.split(), "")[:4]
+        name, number, *rest = line.split()
+        symbol, address = rest[0] if rest else "-", "".join(rest[1:])
         if name == "-":
             found.append(Handle(kind, "", -1 if number == "-" else int(number), symbol, address))
             continue
         if not address and not name.endswith("_NULL"):
             address = f"&{kind.lower()}_predefined[{kind.upper()}_{name}]"
-        found.append(Handle(kind, name, int(number), symbol, address))
+        found.append(Handle(kind, name, parse_number(number), symbol, address))
     return found
 
 
-def symbols() -> list[Handle]:
+def symbols(abi: Abi) -> list[Handle]:
     """The predefined handles without their second names."""
-    first: dict[str, Handle] = {}
-    for handle in handles():
-        first.setdefault(handle.symbol, handle)
+    first: dict[tuple[str, str | int], Handle] = {}
+    for handle in handles(abi):
+        first.setdefault((handle.kind, handle.number if abi is MPICH else handle.symbol), handle)
     return list(first.values())

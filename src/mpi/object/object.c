@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tables that number objects for Fortran, one for each kind. */
+/* The tables that number objects for their handles, one for each kind. */
 #include "object/object.h"
 
 #include "base/mem.h"
 
 #include <stdckdint.h>
-
-/* Numbers below this one are reserved for predefined objects and null handles. */
-enum { FIRST_NUMBER = 128 };
 
 struct slot {
     struct object *object;
@@ -21,7 +18,7 @@ static struct numbers {
 
 static bool grow(struct numbers *table)
 {
-    int capacity = FIRST_NUMBER;
+    int capacity = OBJECT_FIRST_NUMBER;
     if (table->capacity > 0 && ckd_mul(&capacity, table->capacity, 2))
         return false;
     struct slot *slots = mem_realloc(table->slots, (size_t)capacity * sizeof(*slots));
@@ -29,7 +26,7 @@ static bool grow(struct numbers *table)
         return false;
     for (int number = capacity - 1; number >= table->capacity; number--) {
         slots[number] = (struct slot){.next_free = table->first_free};
-        if (number >= FIRST_NUMBER)
+        if (number >= OBJECT_FIRST_NUMBER)
             table->first_free = number;
     }
     table->slots = slots;

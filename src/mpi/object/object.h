@@ -19,12 +19,15 @@ enum object_kind {
     OBJECT_KINDS
 };
 
+/* Numbers below this one are reserved for predefined objects and null handles. */
+enum { OBJECT_FIRST_NUMBER = 128 };
+
 struct object {
     struct object *self; /* a handle points to such a pointer */
     void *handle;        /* of a predefined object; else NULL */
     enum object_kind kind;
     int references;
-    int number; /* its handle in Fortran, or -1 while it has none */
+    int number; /* for handles that are integers; -1 while it has none */
 };
 
 /* Initialises the member |object| of the static variable |variable|. */

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/ranks.h"
 #include "runtime/aside.h"
+#include "runtime/interfaces.h"
 
 #include <pvm3.h>
 #include <stdio.h>
@@ -46,6 +47,7 @@ static bool unpack_row(int launcher, int rank, struct process_name *name, int *a
                                   .launcher = launcher,
                                   .part = row[RANKS_ROW_PART],
                                   .rank = rank,
+                                  .interface = row[RANKS_ROW_INTERFACE],
                                   .computer = (uint64_t)(uint32_t)row[RANKS_ROW_KEY_HIGH] << 32 |
                                               (uint32_t)row[RANKS_ROW_KEY_LOW]};
     *appnum = row[RANKS_ROW_APPNUM];
@@ -85,7 +87,8 @@ static bool meet_ranks(struct launched *launched, int part, int launcher)
         str_copy(host, sizeof(host), system.nodename);
     const struct aside aside = aside_begin();
     begin_report();
-    const bool has_met = pvm_pkint(&part, 1, 1) >= 0 && pvm_pkbyte(host, sizeof(host), 1) >= 0 &&
+    const bool has_met = pvm_pkint((int[]){part, OWN_INTERFACE}, 2, 1) >= 0 &&
+                         pvm_pkbyte(host, sizeof(host), 1) >= 0 &&
                          pvm_send(launcher, RANKS_TAG_JOIN) >= 0 &&
                          receive_table(launcher, launched);
     aside_end(aside);
@@ -115,6 +118,7 @@ void launcher_join(struct launched *launched)
     *launched = (struct launched){.size = 1, .universe = 1, .is_alone = true};
     if (!place || !*place) {
         allocate_names(launched);
+        launched->names->interface = OWN_INTERFACE;
         return;
     }
     own_rank = (int)strtol(place, &rest, 10);

@@ -15,8 +15,8 @@ struct process_name {
     int launcher;
     int part; /* the launcher counts these up, from world to world */
     int rank;
-    int unused; /* the struct is sent as it is, so it has no padding */
-    uint64_t computer;
+    int interface;     /* see interfaces.h */
+    uint64_t computer; /* the struct is sent as it is, so it has no padding before this */
 };
 
 struct launched {

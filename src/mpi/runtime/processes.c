@@ -5,6 +5,7 @@
 
 #include "base/hints.h"
 #include "base/map.h"
+#include "runtime/interfaces.h"
 #include "runtime/world.h"
 
 #include <pthread.h>
@@ -30,6 +31,7 @@ static void put_number(struct map *map, uint64_t key, int process)
 
 static int append(const struct process_name *name)
 {
+    interfaces_check_peer(name->interface);
     if (count == capacity) {
         capacity = count == 0 ? world.size : 2 * count;
         struct process *larger = world_calloc((size_t)capacity, sizeof(*larger));
@@ -45,6 +47,7 @@ static int append(const struct process_name *name)
 
 void processes_open(void)
 {
+    interfaces_check_process();
     for (int rank = 0; rank < world.size; rank++)
         put_number(&own_by_tid, (uint32_t)world.names[rank].tid, append(&world.names[rank]));
 }

@@ -148,6 +148,7 @@ struct request *request_new(const struct posting *posting)
     request->posting = *posting;
     request->is_persistent = request->is_active = request->is_complete = false;
     request->hooks = NULL;
+    request->stages = NULL;
     transfer_init(&request->transfer, (struct envelope){CONTEXT_COLLECTIVE, MATCH_ANY, MATCH_ANY},
                   NULL, 0, datatype_byte());
     posting_hold(posting);
@@ -161,11 +162,15 @@ void request_begin(struct request *request)
     object_hold(&request->object);
     request->is_active = true;
     request->is_complete = false;
+    if (UNLIKELY(request->stages))
+        stages_fill(request->stages);
 }
 
 void request_complete(struct request *request)
 {
     request->is_complete = true;
+    if (UNLIKELY(request->stages))
+        stages_drain(request->stages);
     request_release(request);
 }
 
@@ -190,6 +195,8 @@ int request_release(struct request *request)
     if (UNLIKELY(requests_are_listed))
         list_remove(&request->link);
     posting_release(&request->posting);
+    if (UNLIKELY(request->stages))
+        stages_free(request->stages);
     mem_free(request->hooks);
     mem_free(request);
     return status;

@@ -4,6 +4,7 @@
 #ifndef RUNTIME_REQUEST_H
 #define RUNTIME_REQUEST_H
 
+#include "datatype/section.h"
 #include "runtime/comm.h"
 #include "runtime/message.h"
 
@@ -12,6 +13,7 @@ enum request_kind {
     REQUEST_SYNCHRONOUS_SEND,
     REQUEST_BUFFERED_SEND,
     REQUEST_RECEIVE,
+    REQUEST_EXCHANGE, /* a send and a receive; it is a REQUEST_RECEIVE once both are done */
     REQUEST_COLLECTIVE,
     REQUEST_GENERALIZED,
     REQUEST_ONE_SIDED,
@@ -46,7 +48,8 @@ struct request {
     bool is_complete; /* then the transfer has the outcome */
     struct transfer transfer;
     struct request_hooks *hooks;
-    struct list link; /* in |requests_listed| */
+    struct stage *stages; /* copies of Fortran's array sections, on which the operation works */
+    struct list link;     /* in |requests_listed| */
 };
 
 /* All requests, but only in a run with commits. That is decided before the first request. */

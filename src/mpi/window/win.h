@@ -39,7 +39,7 @@ struct win {
     struct object object;
     struct errhandler *errhandler;
     struct attributes *attributes;
-    struct value predefined[MPI_WIN_MODEL - MPI_WIN_BASE + 1]; /* from MPI_WIN_BASE on */
+    struct value predefined[5]; /* base, size, unit of displacements, flavor and model */
     char name[MPI_MAX_OBJECT_NAME];
 
     struct comm *comm; /* a private one, whose context names the window in requests */

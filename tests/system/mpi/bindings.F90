@@ -205,8 +205,8 @@ program bindings
   call check_generalized()
   call check_windows()
 #ifdef WITH_MODULE
-  call MPI_Sizeof([(1d0, 2d0)], size, ierr)
-  EXPECT(size == 16)
+  call MPI_Sizeof([(1.0, 2.0)], size, ierr)
+  EXPECT(size == 8)
 #endif
   EXPECT(MPI_Wtime() >= 0 .and. MPI_Wtick() > 0)
   call MPI_Finalize(ierr)

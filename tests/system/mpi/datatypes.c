@@ -141,19 +141,23 @@ static void print_packing(MPI_Datatype type)
     int length = 0;
     MPI_Pack(source + REACH, ITEMS, type, packed, sizeof(packed), &length, MPI_COMM_SELF);
     printf(" packed %d %x", length, digest(packed, (size_t)length));
+#ifndef MPICH /* which crashes here */
     MPI_Aint external = 0;
     MPI_Pack_external("external32", source + REACH, ITEMS, type, packed, sizeof(packed), &external);
     printf(" external %td %x", external, digest(packed, (size_t)external));
+#endif
 }
 
 static void print_receipt(MPI_Datatype type)
 {
     MPI_Status status;
-    int count, elements;
+    int count, elements = 0;
     memset(target, 0, sizeof(target));
     MPI_Recv(target + REACH, ITEMS, type, 1, 0, MPI_COMM_WORLD, &status);
     MPI_Get_count(&status, type, &count);
+#ifndef MPICH /* which crashes here too */
     MPI_Get_elements(&status, type, &elements);
+#endif
     printf(" received %d %d %x", count, elements, digest(target, sizeof(target)));
 }
 

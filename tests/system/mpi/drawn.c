@@ -60,7 +60,7 @@ static void note_status(const MPI_Status *status)
 {
     int count;
     MPI_Get_count(status, call.to_type, &count);
-    note(status->MPI_SOURCE);
+    note(status->MPI_SOURCE == MPI_PROC_NULL ? -1 : status->MPI_SOURCE);
     note(status->MPI_TAG);
     note(count);
 }

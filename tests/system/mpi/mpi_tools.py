@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Builds programs with PVM's MPI library, and with the Open MPI that serves as an oracle."""
+"""Builds programs with PVM's MPI library, and with the other MPIs that serve as oracles."""
 import pathlib
+import re
 import shutil
 
 import pytest
@@ -29,6 +30,22 @@ def open_mpi_library(vm):
     if not (directory / "libmpi.so").exists():
         pytest.skip("libopenmpi-dev is not installed")
     return directory
+
+
+def mpich_library(vm):
+    """The directory of MPICH's libraries."""
+    need("mpicc.mpich")
+    directory = pathlib.Path(re.search(r"-L(\S+) -lmpich", vm.sh("mpicc.mpich -show").out)[1])
+    if not (directory / "libmpich.so").exists():
+        pytest.skip("libmpich-dev is not installed")
+    return directory
+
+
+def symbols_of(vm, *libraries):
+    """The size of each exported object, and 0 for each function."""
+    lines = vm.sh(f"nm -DP --defined-only {' '.join(map(str, libraries))}").out.splitlines()
+    rows = [line.split() for line in lines if not line.endswith(":")]
+    return {row[0]: 0 if row[1] in "TW" else int(row[3], 16) for row in rows if len(row) == 4}
 
 
 def copy_sources(vm, *names):

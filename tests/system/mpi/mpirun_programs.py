@@ -8,6 +8,14 @@ DECOY = """
     char ompi_mpi_comm_world[512], ompi_mpi_int[512], ompi_mpi_op_sum[2048];
     int MPI_Init(void) { puts("decoy"); exit(0); }
 """
+LOADER = """
+    #include <dlfcn.h>
+    int main(int argc, char **argv)
+    {
+        int (*run)(int, char **) = dlsym(dlopen(argv[1], RTLD_NOW), "main");
+        return run(1, argv);
+    }
+"""
 CALLS = "Comm_rank Comm_size Allreduce Barrier Abort Finalize".split()
 
 

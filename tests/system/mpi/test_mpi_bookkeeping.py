@@ -18,7 +18,6 @@ MISTAKES = """
         if (!strcmp(argv[1], "null")) MPI_Barrier(MPI_COMM_NULL);
         if (!strcmp(argv[1], "window")) MPI_Win_fence(0, MPI_WIN_NULL);
         if (!strcmp(argv[1], "join")) MPI_Comm_join(0, &comm);
-        if (!strcmp(argv[1], "tool")) MPI_T_cvar_get_num(&number);
         if (!strcmp(argv[1], "session")) MPI_Session_init();
         if (!strcmp(argv[1], "ignored")) {
             MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_RETURN);
@@ -65,8 +64,7 @@ def test_the_calls_keep_their_books(built, part):
     ("window", 53, "MPI_Win_fence", "(MPI_ERR_WIN): the argument 'win' is null"),
     ("join", 52, "MPI_Comm_join", "Start it with `pvm mpirun -n 1`"),
     ("abort", 6, "MPI_Send", "(MPI_ERR_RANK)"),
-    ("tool", 52, "MPI_T_cvar_get_num", "does not support the tool interface"),
-    ("session", 52, "MPI_Session_init", "does not support the calls of MPI 4"),
+    ("session", 52, "MPI_Session_init", "does not support sessions"),
     ("own", 16, "MPI_Comm_call_errhandler", "the mesh is folded")])
 def test_a_fatal_error_names_its_call_and_cause(built, mistake, status, call, cause):
     assert cause in built.sh(f"./mistakes {mistake}", status=status, err=f"{call} failed").err

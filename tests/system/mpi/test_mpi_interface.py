@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from mpi_tools import copy_sources, library_of, need, open_mpi_library
+from mpi_tools import copy_sources, library_of, need, open_mpi_library, symbols_of
 
 pytestmark = pytest.mark.newer
 
@@ -26,13 +26,6 @@ def ours(build):
 @pytest.fixture
 def theirs(vm):
     return open_mpi_library(vm)
-
-
-def symbols_of(vm, *libraries):
-    """The size of each exported object, and 0 for each function."""
-    lines = vm.sh(f"nm -DP --defined-only {' '.join(map(str, libraries))}").out.splitlines()
-    rows = [line.split() for line in lines if not line.endswith(":")]
-    return {row[0]: 0 if row[1] in "TW" else int(row[3], 16) for row in rows if len(row) == 4}
 
 
 def test_every_public_symbol_exists_with_its_size(vm, ours, theirs):

@@ -85,6 +85,12 @@ def test_a_thread_with_a_small_stack_can_call_mpi(vm, name, words):
         assert vm.sh(f"pvm mpirun {where} -n 2 ./a.out {words}").out
 
 
+@on_each_placement
+def test_large_counts_exchanges_and_the_tool_interface(vm, where):
+    build(vm, "large")
+    vm.sh(f"pvm mpirun {where} {SCRUB} -n 3 ./large collectives datatypes exchanges tools")
+
+
 def test_short_blocks_of_a_root_travel_by_host(vm):
     build(vm, "promises")
     vm.sh("pvm mpirun --oversubscribe -S local:2 --map-by node -n 8 ./promises bundled")
@@ -107,6 +113,8 @@ def test_programs_may_rely_on_buffering_and_memory_stays_bounded(vm, where):
 def test_a_message_may_exceed_2_gib(vm, where):
     build(vm, "promises")
     vm.sh(f"pvm mpirun {where} -n 2 ./promises huge")
+    build(vm, "large")
+    vm.sh(f"pvm mpirun {where} -n 2 ./large huge")
 
 
 def test_sums_have_the_same_bits_in_all_ranks_and_runs(vm):

@@ -4,19 +4,10 @@ import re
 
 import pytest
 
-from mpi_tools import library_of, need
-from mpirun_programs import build_for_other_library, build_rank
+from mpi_tools import library_of, mpich_library, need
+from mpirun_programs import LOADER, build_for_other_library, build_rank
 from processes import await_end
 from waiting import wait_until
-
-LOADER = """
-    #include <dlfcn.h>
-    int main(int argc, char **argv)
-    {
-        int (*run)(int, char **) = dlsym(dlopen(argv[1], RTLD_NOW), "main");
-        return run(1, argv);
-    }
-"""
 
 
 @pytest.fixture(autouse=True)
@@ -117,9 +108,7 @@ def test_only_rank_0_reads_the_input_and_lines_can_be_tagged(vm):
 
 @pytest.mark.parametrize("words, message", [
     ("--rankfile ranks true", "--rankfile is not supported; place"),
-    ("-ppn 2 true", "-ppn is not supported; use --npernode"),
-    ("-genv A 1 true", "-genv is not supported; use -x"),
-    ("-f hosts.txt true", "-f is not supported; use --hostfile"),
+    ("-configfile ranks", "-configfile is not supported; put its lines"),
     ("--output tag true", "--output is not supported; use --tag-output"),
     ("--display=map true", "--display=map is not supported; use --display-map"),
     ("--frobnicate true", "unknown option --frobnicate"),
@@ -146,6 +135,16 @@ def test_every_option_of_open_mpi_is_known(vm):
     done = vm.sh(f"for name in {' '.join(sorted(names))}; do pvm mpirun $name; done >/dev/null",
                  status=1)
     assert "unknown option" not in done.err
+
+
+def test_the_options_of_mpich_choose_the_variables_of_the_ranks(vm):
+    vm.env |= {"A": "a", "B": "b"}
+    show = "sh -c 'echo $PMI_RANK/$MPI_LOCALRANKID $A $B $C'"
+    vm.sh(f"pvm mpiexec -genv A 1 -n 1 -env C=3 {show} : -n 1 {show} | sort",
+          out="0/0 1 b 3\n1/1 1 b\n")
+    vm.sh(f"pvm mpiexec -genvlist B -n 1 {show}", out="0/0 b\n")
+    vm.sh("HYDRA_LAUNCHER_EXTRA_ARGS='-l bob' pvm mpiexec -hosts north true", status=1,
+          err="sets HYDRA_LAUNCHER_EXTRA_ARGS")
 
 
 def test_the_system_keeps_its_own_mpirun(vm):
@@ -230,9 +229,15 @@ def test_no_other_launcher_turns_a_program_into_separate_ranks(vm):
     vm.sh("SLURM_NTASKS=8 SLURM_PROCID=0 ./rank", out="size 1 sum 0\n")
 
 
-def test_a_program_for_mpich_fails_behind_a_script(vm):
-    need("mpirun.mpich")
-    vm.write("init.c", "int MPI_Init(int *, char ***);\n"
-             "int main(void) { MPI_Init(0, 0); return 42; }")
-    vm.sh("cc init.c -o init -l:libmpich.so.12")
+def test_an_mpi_that_pvm_does_not_replace_fails_in_a_rank(vm):
+    vm.write("init.c", """
+        #include <dlfcn.h>
+        int main(void)
+        {
+            int (*init)(void *, void *) = dlsym(dlopen("./other.so", RTLD_NOW), "MPI_Init");
+            return init(0, 0) + 42;
+        }
+    """)
+    vm.sh(f"cc init.c -o init -ldl && ln -s {mpich_library(vm)}/libmpich.so other.so")
+    vm.sh("./init", status=42)
     vm.sh("pvm mpirun -n 2 sh -c './init; test $? != 42'")

@@ -99,7 +99,7 @@ static int add_overridden(struct dl_phdr_info *object, size_t size_bytes, void *
     return 0;
 }
 
-/* If the second start fails, the program goes on with Open MPI, whose MPI_Init() then fails. */
+/* If the second start fails, the program goes on with the other MPI, whose MPI_Init() fails. */
 static void preload_ours(char **argv)
 {
     static char list[LIST_BYTES], **words;
@@ -279,15 +279,19 @@ static bool is_first_visit(struct search *search, const char *name)
     return true;
 }
 
+static bool has_string(const struct object *object, const char *part)
+{
+    const uint64_t at = object->elf.strings, bytes = elf_entry(&object->elf, ELF_STRINGS_BYTES);
+    return at <= object->length && bytes <= object->length - at &&
+           memmem(object->elf.bytes + at, bytes, part, strlen(part));
+}
+
 /* Fortran code and our libraries must agree on the address of MPI_IN_PLACE, so for such code they
  * are global. Other code may have its own function with a name such as mpi_send. */
 static int scope_for(const struct object *object)
 {
-    static const char prefix[] = "mpi_fortran_";
-    const uint64_t at = object->elf.strings, bytes = elf_entry(&object->elf, ELF_STRINGS_BYTES);
-    const bool is_fortran = at <= object->length && bytes <= object->length - at &&
-                            memmem(object->elf.bytes + at, bytes, prefix, strlen(prefix));
-    return is_fortran ? RTLD_GLOBAL : RTLD_LOCAL;
+    return has_string(object, "mpi_fortran_") || has_string(object, "mpipriv1_") ? RTLD_GLOBAL
+                                                                                 : RTLD_LOCAL;
 }
 
 /* The loader then knows our libraries by their names, and does not search for others. */
@@ -310,13 +314,70 @@ static void load_ours_for(struct search *search, const struct object *parent, co
     object_close(&object);
 }
 
+/* |path| and |ours| are room for the search. */
+static bool are_ours_passed_over(char path[PATH_MAX], char ours[PATH_MAX])
+{
+    static const char *const names[] = {
+#define MAIN(name) name,
+#define COMPANION(name)
+#define STUB(name)
+#include "base/rank_libraries.def"
+#undef MAIN
+#undef COMPANION
+#undef STUB
+    };
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+        if (find_ours(names[i], ours) &&
+            (!find_in_list(library_path, "", names[i], path) || strcmp(path, ours) != 0))
+            return true;
+    return is_started_by_loader();
+}
+
+/* Returns the name in rank_libraries.def that equals |name|, or NULL. */
+static const char *listed_name(const char *name)
+{
+    static const char *const names[] = {
+#define MAIN(name) name,
+#define COMPANION(name) name,
+#define STUB(name)
+#include "base/rank_libraries.def"
+#undef MAIN
+#undef COMPANION
+#undef STUB
+    };
+    for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+        if (strcmp(name, names[i]) == 0)
+            return names[i];
+    return NULL;
+}
+
+/* Returns the name of our library that takes the place of |file|, or NULL. A file such as libmpi.so
+ * tells by its soname which MPI it is. Without a path, that name means the MPI that is in use. */
+static const char *replacement_of(const char *file)
+{
+    const char *name = listed_name(last_name(file));
+    if (name || strncmp(last_name(file), "libmpi", strlen("libmpi")) != 0)
+        return name;
+    struct object object;
+    if (strchr(file, '/')) {
+        const bool is_open = object_open(&object, NULL, file);
+        for (struct elf_name each = {0}; is_open && elf_next_name(&object.elf, &each);)
+            if (each.tag == ELF_SONAME)
+                name = listed_name(each.text);
+        object_close(&object);
+    }
+    if (name || strcmp(last_name(file), "libmpich.so") == 0)
+        return name ? name : RANK_HOOK_MPICH;
+    if (strcmp(last_name(file), "libmpi.so") != 0)
+        return NULL;
+    return is_loaded(RANK_HOOK_MPICH) ? RANK_HOOK_MPICH : RANK_HOOK_MPI;
+}
+
 static void search_from(struct search *search, const char *file)
 {
     struct object program;
     char *own = search->paths[0], *found = search->paths[1];
-    search->is_passed_over = is_started_by_loader() ||
-                             !find_in_list(library_path, "", RANK_HOOK_MPI, found) ||
-                             strcmp(found, own_mpi) != 0;
+    search->is_passed_over = are_ours_passed_over(found, own);
     search->cache = search->is_passed_over ? map_file(LOADER_CACHE, &search->cache_bytes)
                                            : MAP_FAILED;
     const bool is_open = object_open(&program, NULL, read_link(OWN_PROGRAM, own, PATH_MAX));
@@ -336,17 +397,19 @@ __attribute__((noinline)) static const char *prepare_load(const char *file, int 
         find_next_dlopen();
     if (!file || !*own_mpi)
         return file;
-    if (strcmp(last_name(file), RANK_HOOK_MPI) == 0 || strcmp(last_name(file), "libmpi.so") == 0)
-        return own_mpi;
+    const char *ours = replacement_of(file);
     if (flags & RTLD_NOLOAD)
-        return file;
+        return ours ? ours : file;
     struct search *search = mmap(NULL, sizeof(*search), PROT_READ | PROT_WRITE,
                                  MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (search != MAP_FAILED) {
-        search_from(search, file);
+        if (!ours)
+            search_from(search, file);
+        else if (!find_ours(ours, search->paths[0]) || !next_dlopen(search->paths[0], flags))
+            ours = NULL;
         munmap(search, sizeof(*search));
     }
-    return file;
+    return ours ? ours : file; /* the loader knows a loaded library by its name */
 }
 
 /* The loader takes $ORIGIN and the run path from the return address. So the last call must be a

@@ -3,7 +3,7 @@
  *
  * Their directory comes first in LD_LIBRARY_PATH. A DT_RPATH would override that, so ranks also get
  * the hook of system/rank_hook.h. The loader is asked about their programs in the same way, and so
- * neither Open MPI's libraries nor PVM's are ever sent with a program. */
+ * neither another MPI's libraries nor PVM's are ever sent with a program. */
 #ifndef PVMD_RANK_LIBRARIES_H
 #define PVMD_RANK_LIBRARIES_H
 

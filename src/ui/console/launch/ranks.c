@@ -26,7 +26,7 @@ struct rank {
     struct world *world;
     int task_tid; /* of the process that the launcher has started */
     size_t computer, part;
-    int appnum;
+    int appnum, interface;
     int waiting_tid; /* of its program in MPI_Init(), or 0 */
     int running_tid; /* of its program after that call and before MPI_Finalize(), or 0 */
     bool has_left;   /* by that call */
@@ -244,6 +244,7 @@ static bool pack_row(const struct ranks *ranks, const struct rank *rank)
                                [RANKS_ROW_STAMP] = rank->world->stamp,
                                [RANKS_ROW_PART] = (int)(rank->world->first_part + rank->part),
                                [RANKS_ROW_APPNUM] = rank->appnum,
+                               [RANKS_ROW_INTERFACE] = rank->interface,
                                [RANKS_ROW_KEY_HIGH] = (int)(key >> 32),
                                [RANKS_ROW_KEY_LOW] = (int)key};
     return pvm_pkint(row, RANKS_ROW_INTS, 1) >= 0;
@@ -299,8 +300,9 @@ static struct rank *find_rank(const struct ranks *ranks, int number, uint32_t pa
 static void take_join(struct ranks *ranks, int number, int tid)
 {
     char name[RANKS_NAME_BYTES] = "";
-    int part;
-    if (pvm_upkint(&part, 1, 1) < 0 || pvm_upkbyte(name, sizeof(name), 1) < 0)
+    int part, interface;
+    if (pvm_upkint(&part, 1, 1) < 0 || pvm_upkint(&interface, 1, 1) < 0 ||
+        pvm_upkbyte(name, sizeof(name), 1) < 0)
         return;
     struct rank *rank = find_rank(ranks, number, (uint32_t)part);
     if (!rank)
@@ -315,6 +317,7 @@ static void take_join(struct ranks *ranks, int number, int tid)
     if (!ranks->host_names[rank->computer])
         ranks->host_names[rank->computer] = mem_strndup(name, strnlen(name, sizeof(name)));
     rank->waiting_tid = tid;
+    rank->interface = interface;
     rank->has_left = false;
     if (++rank->world->waiting_count == rank->world->count && !ranks->broken)
         release_ranks(ranks, rank->world);
