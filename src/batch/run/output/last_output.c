@@ -63,7 +63,8 @@ void last_output_complaint(const struct job *job, struct strbuf *text)
     int lengths[LINES_MAX], count = 0;
     struct strbuf rest = job->result.reason.length > 0 ? job->result.reason
                                                        : last_output_errors(job);
-    while (count < LINES_MAX && (lengths[count] = logtext_last_line(&rest, 200, &lines[count])) > 0)
+    while (rest.text && count < LINES_MAX &&
+           (lengths[count] = logtext_last_line(&rest, 200, &lines[count])) > 0)
         rest.length = (size_t)(lines[count++] - rest.text);
     while (count-- > 0)
         text_addf(text, "%.*s%s", lengths[count], lines[count], count > 0 ? " | " : "");
