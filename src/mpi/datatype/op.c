@@ -18,6 +18,8 @@ struct op op_predefined[OPS_PREDEFINED] = {
 #undef OP
 };
 
+enum { WIDE_COUNT_MIN = 16 };
+
 typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t count);
 
 /* The members are packed, since a derived datatype may put an element at any address. */
@@ -33,30 +35,47 @@ typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t cou
             statement;                                                                             \
         }                                                                                          \
     }
-#define SIMPLE(name, type, result) LOOP(name, type x, b->x = (type)(result))
+/* Wider vectors are chosen at run time. They have no fused operations, so the bits stay equal. */
+#if defined(__x86_64__)
+#define WIDE_LOOP(name, members, statement) [[gnu::target("avx2")]] LOOP(name, members, statement)
+#define VECTOR_LOOP(name, members, statement)                                                      \
+    LOOP(name##_narrow, members, statement)                                                        \
+    WIDE_LOOP(name##_wide, members, statement)                                                     \
+    static void name(const void *restrict in, void *restrict inout, size_t count)                  \
+    {                                                                                              \
+        if (count >= WIDE_COUNT_MIN && __builtin_cpu_supports("avx2"))                             \
+            name##_wide(in, inout, count);                                                         \
+        else                                                                                       \
+            name##_narrow(in, inout, count);                                                       \
+    }
+#else
+#define VECTOR_LOOP LOOP
+#endif
 
-#define ORDER_LOOPS(name, type)                                                                    \
-    SIMPLE(max_##name, type, b->x > a->x ? b->x : a->x)                                            \
-    SIMPLE(min_##name, type, b->x < a->x ? b->x : a->x)
+#define SIMPLE(KIND, name, type, result) KIND(name, type x, b->x = (type)(result))
+
+#define ORDER_LOOPS(KIND, name, type)                                                              \
+    SIMPLE(KIND, max_##name, type, b->x > a->x ? b->x : a->x)                                      \
+    SIMPLE(KIND, min_##name, type, b->x < a->x ? b->x : a->x)
 
 /* Sums and products wrap around, and so are the same with and without a sign. */
-#define INTEGER_LOOPS(name, signed_type, type)                                                     \
-    ORDER_LOOPS(signed_##name, signed_type)                                                        \
-    ORDER_LOOPS(unsigned_##name, type)                                                             \
-    SIMPLE(sum_##name, type, a->x + b->x)                                                          \
-    SIMPLE(prod_##name, type, 1U * a->x * b->x)                                                    \
-    SIMPLE(land_##name, type, (a->x != 0) & (b->x != 0))                                           \
-    SIMPLE(lor_##name, type, (a->x | b->x) != 0)                                                   \
-    SIMPLE(lxor_##name, type, (a->x != 0) ^ (b->x != 0))                                           \
-    SIMPLE(band_##name, type, a->x & b->x)                                                         \
-    SIMPLE(bor_##name, type, a->x | b->x)                                                          \
-    SIMPLE(bxor_##name, type, a->x ^ b->x)
+#define INTEGER_LOOPS(KIND, name, signed_type, type)                                               \
+    ORDER_LOOPS(KIND, signed_##name, signed_type)                                                  \
+    ORDER_LOOPS(KIND, unsigned_##name, type)                                                       \
+    SIMPLE(KIND, sum_##name, type, a->x + b->x)                                                    \
+    SIMPLE(KIND, prod_##name, type, 1U * a->x * b->x)                                              \
+    SIMPLE(KIND, land_##name, type, (a->x != 0) & (b->x != 0))                                     \
+    SIMPLE(KIND, lor_##name, type, (a->x | b->x) != 0)                                             \
+    SIMPLE(KIND, lxor_##name, type, (a->x != 0) ^ (b->x != 0))                                     \
+    SIMPLE(KIND, band_##name, type, a->x & b->x)                                                   \
+    SIMPLE(KIND, bor_##name, type, a->x | b->x)                                                    \
+    SIMPLE(KIND, bxor_##name, type, a->x ^ b->x)
 
-#define REAL_LOOPS(name, type)                                                                     \
-    ORDER_LOOPS(name, type)                                                                        \
-    SIMPLE(sum_##name, type, a->x + b->x)                                                          \
-    SIMPLE(prod_##name, type, a->x * b->x)                                                         \
-    LOOP(sum_complex_##name, type x; type y, b->x += a->x; b->y += a->y)                           \
+#define REAL_LOOPS(KIND, name, type)                                                               \
+    ORDER_LOOPS(KIND, name, type)                                                                  \
+    SIMPLE(KIND, sum_##name, type, a->x + b->x)                                                    \
+    SIMPLE(KIND, prod_##name, type, a->x * b->x)                                                   \
+    KIND(sum_complex_##name, type x; type y, b->x += a->x; b->y += a->y)                           \
     LOOP(prod_complex_##name, type x; type y, const type x = a->x * b->x - a->y * b->y;            \
          b->y = a->x * b->y + a->y * b->x; b->x = x)
 
@@ -71,26 +90,27 @@ typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t cou
         typedef struct pair __attribute__((aligned(1))) item;                                      \
         const item *a = in;                                                                        \
         for (item *b = inout; count > 0; count--, a++, b++) {                                      \
-            if (a->value beats b->value || (a->value == b->value && a->index < b->index)) {        \
-                b->value = a->value;                                                               \
-                b->index = a->index;                                                               \
-            }                                                                                      \
+            const bool wins = (a->value beats b->value) |                                          \
+                              ((a->value == b->value) & (a->index < b->index));                    \
+            const item *const both[] = {b, a}, *winner = both[wins ? 1 : 0];                       \
+            b->value = winner->value;                                                              \
+            b->index = winner->index;                                                              \
         }                                                                                          \
     }
 #define LOCATION_LOOPS(name, value_type, index_type)                                               \
     LOCATION_LOOP(maxloc_##name, value_type, index_type, >)                                        \
     LOCATION_LOOP(minloc_##name, value_type, index_type, <)
 
-INTEGER_LOOPS(8, int8_t, uint8_t)
-INTEGER_LOOPS(16, int16_t, uint16_t)
-INTEGER_LOOPS(32, int32_t, uint32_t)
-INTEGER_LOOPS(64, int64_t, uint64_t)
-INTEGER_LOOPS(128, widest_int, widest_unsigned)
-REAL_LOOPS(half, half)
-REAL_LOOPS(float, float)
-REAL_LOOPS(double, double)
-REAL_LOOPS(extended, long double)
-REAL_LOOPS(quad, quad)
+INTEGER_LOOPS(VECTOR_LOOP, 8, int8_t, uint8_t)
+INTEGER_LOOPS(VECTOR_LOOP, 16, int16_t, uint16_t)
+INTEGER_LOOPS(VECTOR_LOOP, 32, int32_t, uint32_t)
+INTEGER_LOOPS(VECTOR_LOOP, 64, int64_t, uint64_t)
+INTEGER_LOOPS(LOOP, 128, widest_int, widest_unsigned)
+REAL_LOOPS(LOOP, half, half)
+REAL_LOOPS(VECTOR_LOOP, float, float)
+REAL_LOOPS(VECTOR_LOOP, double, double)
+REAL_LOOPS(LOOP, extended, long double)
+REAL_LOOPS(LOOP, quad, quad)
 LOCATION_LOOPS(float_int, float, int)
 LOCATION_LOOPS(double_int, double, int)
 LOCATION_LOOPS(extended_int, long double, int)
