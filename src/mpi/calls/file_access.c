@@ -6,6 +6,7 @@
 
 #include "calls/arguments.h"
 #include "calls/commits.h"
+#include "calls/file_gathering.h"
 #include "calls/file_together.h"
 #include "datatype/op.h"
 #include "fileio/transfer.h"
@@ -78,10 +79,11 @@ static int take_ordered_position(struct file *file, int64_t bytes, int64_t *posi
     return error ? error : failure;
 }
 
-static int move(const struct access *access, int64_t position, int64_t bytes, size_t *moved)
+static int move(const struct access *access, int64_t position, int64_t bytes,
+                struct carrier *carrier, size_t *moved)
 {
     const struct file_io io = {access->writes, access->buf, (size_t)access->count, access->type};
-    TRY(transfer_run(access->file, position, (size_t)bytes, &io, moved));
+    TRY(transfer_run(access->file, position, (size_t)bytes, &io, carrier, moved));
     if (access->positioning == INDIVIDUAL_POINTER)
         access->file->pointer += bytes;
     return MPI_SUCCESS;
@@ -92,21 +94,28 @@ static int run_alone(const struct access *access, size_t *moved)
     int64_t bytes, position;
     TRY(check(access, &bytes));
     TRY(take_position(access, bytes, &position));
-    return move(access, position, bytes, moved);
+    return move(access, position, bytes, NULL, moved);
 }
 
 static int run_together(const struct access *access, size_t *moved)
 {
     struct file *file = access->file;
     int64_t bytes = 0, position = 0;
-    int error = together_check(file->comm, check(access, &bytes));
-    if (error)
+    int error = check(access, &bytes);
+    const bool is_scattered = !error && access->writes && gathering_is_possible(file) &&
+                              transfer_is_scattered(file, bytes);
+    bool gathers = is_scattered;
+    struct gathering gathering;
+    if ((error = together_any(file->comm, error, &gathers)) ||
+        (gathers && (error = gathering_begin(&gathering, file))))
         return error;
     if (access->positioning == SHARED_POINTER)
         error = take_ordered_position(file, bytes, &position);
     else
         error = take_position(access, bytes, &position);
-    return together_check(file->comm, error ? error : move(access, position, bytes, moved));
+    if (!error)
+        error = move(access, position, bytes, is_scattered ? &gathering.carrier : NULL, moved);
+    return together_check(file->comm, gathers ? gathering_end(&gathering, error) : error);
 }
 
 static void report(MPI_Status *status, size_t moved)

@@ -8,6 +8,7 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 #include "runtime/info.h"
+#include "runtime/port.h"
 
 #include <errno.h>
 #include <string.h>
@@ -24,6 +25,27 @@ static int check_amode(int amode)
     if (access == MPI_MODE_RDWR && amode & MPI_MODE_SEQUENTIAL)
         return FAIL(MPI_ERR_AMODE, "MPI_MODE_RDWR excludes MPI_MODE_SEQUENTIAL");
     return MPI_SUCCESS;
+}
+
+/* On the server's host one cache serves all ranks, so each can do its own I/O. */
+static void open_here_too(struct file *file)
+{
+    const struct store_request request = {.verb = STORE_IDENTIFY, .fd = file->fd};
+    const int own = comm_world.group->rank;
+    struct store_reply identity = {0};
+    if (file->server == own)
+        identity = server_call(own, &request, NULL, NULL);
+    if (api_bcast(&identity, sizeof(identity), datatype_byte(), 0, file->comm) == MPI_SUCCESS &&
+        !identity.error && file->server != own && port_computer(own) == port_computer(file->server))
+        file->own_fd = server_open_again(file->name, file->amode, identity.number);
+}
+
+static int close_here(const struct file *file)
+{
+    const struct store_request request = {.verb = STORE_CLOSE, .fd = file->own_fd};
+    if (file->own_fd < 0)
+        return MPI_SUCCESS;
+    return file_error(file->name, server_call(comm_world.group->rank, &request, NULL, NULL).error);
 }
 
 static int open_together(struct file *file)
@@ -60,6 +82,8 @@ int api_file_open(struct comm *comm, const char *filename, int amode, struct inf
         file_release(file);
         return error;
     }
+    if (file->comm->group->size > 1)
+        open_here_too(file);
     *fh = file;
     return MPI_SUCCESS;
 }
@@ -67,9 +91,10 @@ int api_file_open(struct comm *comm, const char *filename, int amode, struct inf
 int api_file_close(struct file **fh)
 {
     struct file *file = *fh;
-    int error = api_barrier(file->comm);
-    if (!error)
-        error = together_ask(file, STORE_CLOSE, 0, NULL);
+    const int own_error = together_check(file->comm, close_here(file));
+    int error = together_ask(file, STORE_CLOSE, 0, NULL);
+    if (own_error)
+        error = own_error;
     if (error)
         error_blame(&file->object);
     api_comm_free(&file->comm);

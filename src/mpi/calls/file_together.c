@@ -8,9 +8,9 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 
-int together_agree(struct comm *comm, int error, int64_t value, const char *what)
+/* Finds the largest |value|, and the largest complement, which is that of the smallest. */
+static int find_range(struct comm *comm, int error, int64_t value, int64_t range[2])
 {
-    /* The largest complement is that of the smallest value. */
     const int64_t own[] = {error, error ? comm->group->rank : 0, value, ~value};
     int64_t largest[4];
     const int failure = api_allreduce(own, largest, 4, &datatype_predefined[DATATYPE_INT64_T],
@@ -19,7 +19,25 @@ int together_agree(struct comm *comm, int error, int64_t value, const char *what
         return error ? error : failure;
     if (largest[0])
         return FAIL((int)largest[0], "the call has failed in rank %d", (int)largest[1]);
-    if (largest[2] != ~largest[3])
+    range[0] = ~largest[3];
+    range[1] = largest[2];
+    return MPI_SUCCESS;
+}
+
+int together_any(struct comm *comm, int error, bool *flag)
+{
+    int64_t range[2] = {0};
+    error = find_range(comm, error, *flag ? 1 : 0, range);
+    *flag = range[1] != 0;
+    return error;
+}
+
+int together_agree(struct comm *comm, int error, int64_t value, const char *what)
+{
+    int64_t range[2] = {0};
+    if ((error = find_range(comm, error, value, range)))
+        return error;
+    if (range[0] != range[1])
         return FAIL(MPI_ERR_NOT_SAME, "%s is not the same in all ranks", what);
     return MPI_SUCCESS;
 }

@@ -8,7 +8,10 @@
 
 /* Waits for all ranks, and fails if one of them has an |error|. */
 int together_check(struct comm *comm, int error);
-/* The same, and fails unless they all have the same |value|, which the user knows as |what|. */
+/* The same, and sets |flag| if any rank has set its own. */
+int together_any(struct comm *comm, int error, bool *flag);
+/* The same as the first, and fails unless they all have the same |value|, which the user knows
+ * as |what|. */
 int together_agree(struct comm *comm, int error, int64_t value, const char *what);
 /* As file_ask(), but only the first rank makes the request, and all get its result. */
 int together_ask(struct file *file, enum store_verb verb, int64_t number, int64_t *result);

@@ -32,6 +32,7 @@ struct file *file_new(const char *name, int amode)
     }
     object_init(&file->object, OBJECT_FILE);
     file->amode = amode;
+    file->own_fd = -1;
     file->errhandler = *file_errhandler(NULL);
     errhandler_hold(file->errhandler);
     view_init(&file->view, 0, datatype_byte(), datatype_byte(), "native");

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* An open file, as one rank knows it. The first rank of its communicator does all I/O on it. */
+/* An open file, as one rank knows it. The first rank of its communicator does the I/O for ranks on
+ * other hosts, since even on a shared disk their caches would give stale bytes. */
 #ifndef FILEIO_FILE_H
 #define FILEIO_FILE_H
 
@@ -22,6 +23,7 @@ struct file {
     char *name;
     int amode;
     int server, fd; /* the process that has opened it, and its descriptor there */
+    int own_fd;     /* in our own store, on the server's host; else -1 */
     struct view view;
     int64_t pointer; /* the individual file pointer, as a position in the view */
     bool is_atomic;

@@ -7,19 +7,22 @@
 #include "runtime/comm.h"
 #include "runtime/service.h"
 
+#include "mpi.h"
+
 #include <errno.h>
 #include <string.h>
 
+/* A reply is sent from where its data is. */
 struct request_body {
     struct strip strips[STORE_STRIPS_MAX];
+    struct store_reply reply;
     char data[STORE_BYTES_MAX];
 };
 
 _Static_assert(sizeof(struct request_body) <= PORT_BODY_BYTES_MAX, "a request fits in a packet");
-static_assert(SERVICE_FILES == 0, "port_send() gives a packet this tag");
 
 static struct request_body *received; /* NULL while no file is served */
-static char *outgoing;                /* room for the body of a write to another process */
+static char *outgoing;                /* room for a request to another process */
 static bool is_in_own_access;         /* this process has kept the lock of its store */
 
 static size_t strip_bytes(const struct store_request *request)
@@ -35,8 +38,10 @@ static bool answer(struct packet *packet)
     port_read(packet, received->strips, strip_bytes(&request));
     port_read(packet, received->data, packet->left);
     const struct store_reply reply = store_execute(&request, received->strips, received->data);
-    port_send(packet->process, PORT_FILE_REPLIES, &reply, sizeof(reply), received->data,
-              request.verb == STORE_READ ? (size_t)reply.number : 0);
+    received->reply = reply;
+    port_send_marked(packet->process, PORT_FILE_REPLIES, 0, 0,
+                     (const char *)received + offsetof(struct request_body, reply),
+                     sizeof(reply) + (request.verb == STORE_READ ? (size_t)reply.number : 0));
     return store_continues(&request, reply);
 }
 
@@ -91,16 +96,11 @@ struct store_reply server_call(int process, const struct store_request *request,
 {
     if (process == comm_world.group->rank)
         return call_own(request, strips, data);
-    const void *body = strips;
-    size_t body_bytes = strip_bytes(request);
-    if (request->verb == STORE_WRITE) {
-        if (!outgoing && !(outgoing = mem_alloc(sizeof(struct request_body))))
-            return (struct store_reply){.error = ENOMEM};
-        body = memcpy(outgoing, strips, body_bytes);
-        memcpy(outgoing + body_bytes, data, (size_t)request->number);
-        body_bytes += (size_t)request->number;
-    }
-    port_send(process, PORT_SERVICE, request, sizeof(*request), body, body_bytes);
+    if (!outgoing && !(outgoing = mem_alloc(sizeof(*request) + sizeof(struct request_body))))
+        return (struct store_reply){.error = ENOMEM};
+    const size_t length = store_write_request(outgoing, request, strips, data);
+    port_send_marked(process, PORT_SERVICE, SERVICE_FILES, 0, outgoing, length);
+
     struct packet packet;
     struct store_reply reply;
     port_receive(process, PORT_FILE_REPLIES, &packet);
@@ -108,6 +108,21 @@ struct store_reply server_call(int process, const struct store_request *request,
     if (packet.left > 0)
         port_read(&packet, data, packet.left);
     return reply;
+}
+
+int server_open_again(const char *path, int amode, int64_t identity)
+{
+    const struct store_reply opened = server_open(
+        path, amode & (MPI_MODE_RDONLY | MPI_MODE_WRONLY | MPI_MODE_RDWR), false);
+    struct store_request request = {.verb = STORE_IDENTIFY, .fd = (int)opened.number};
+    if (opened.error)
+        return -1;
+    const struct store_reply found = call_own(&request, NULL, NULL);
+    if (!found.error && found.number == identity)
+        return request.fd;
+    request.verb = STORE_CLOSE;
+    call_own(&request, NULL, NULL);
+    return -1;
 }
 
 void server_stop(void)

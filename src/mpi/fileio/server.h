@@ -7,6 +7,9 @@
 
 /* Opens a file in this process's store, and holds the service thread if the file |is_shared|. */
 struct store_reply server_open(const char *path, int amode, bool is_shared);
+/* Opens for this process alone the file whose STORE_IDENTIFY is |identity|. Returns its descriptor,
+ * or -1 if |path| does not lead there. */
+int server_open_again(const char *path, int amode, int64_t identity);
 /* As store_execute(), in the store of |process|. The caller must have the library's lock. */
 struct store_reply server_call(int process, const struct store_request *request,
                                const struct strip *strips, void *data);

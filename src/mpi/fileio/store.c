@@ -3,8 +3,10 @@
  * separately may be writing there. */
 #include "fileio/store.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "system/disk.h"
+#include "system/self.h"
 
 #include "mpi.h"
 
@@ -29,6 +31,19 @@ struct stored {
 
 static struct stored *files;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+size_t store_write_request(char *bytes, const struct store_request *request,
+                           const struct strip *strips, const void *data)
+{
+    const size_t strip_bytes = (size_t)request->strip_count * sizeof(*strips);
+    const size_t data_bytes = request->verb == STORE_WRITE ? (size_t)request->number : 0;
+    memcpy(bytes, request, sizeof(*request));
+    if (strip_bytes > 0)
+        memcpy(bytes + sizeof(*request), strips, strip_bytes);
+    if (data_bytes > 0)
+        memcpy(bytes + sizeof(*request) + strip_bytes, data, data_bytes);
+    return sizeof(*request) + strip_bytes + data_bytes;
+}
 
 void store_lock(void)
 {
@@ -207,6 +222,18 @@ static struct store_reply size_of(const struct stored *file)
     return size < 0 ? failure(errno) : success(size);
 }
 
+static struct store_reply identify(const struct stored *file)
+{
+    char boot[64];
+    struct stat status;
+    if (fstat(file->fd, &status) < 0)
+        return failure(errno);
+    self_boot_id(boot, sizeof(boot));
+    const uint64_t hash = hash_number(hash_text(HASH_BEGIN, boot), status.st_dev);
+    return *boot && S_ISREG(status.st_mode) ? success((int64_t)hash_number(hash, status.st_ino))
+                                            : failure(ENOTSUP);
+}
+
 /* Not every system has posix_fallocate(), so this appends zeros. */
 static struct store_reply preallocate(struct stored *file, int64_t size)
 {
@@ -248,6 +275,8 @@ struct store_reply store_execute(const struct store_request *request, const stru
     case STORE_SEEK:
         file->shared_pointer = request->number;
         return success(pointer);
+    case STORE_IDENTIFY:
+        return identify(file);
     case STORE_CLOSE:
         return close_stored(link);
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The files that this process has opened for all ranks of their communicators. */
+/* The files that this process has opened, for all ranks of their communicators or for itself. */
 #ifndef FILEIO_STORE_H
 #define FILEIO_STORE_H
 
@@ -18,6 +18,7 @@ enum store_verb {              /* the number in the reply: */
                   STORE_SYNC,
                   STORE_ADVANCE, /* the shared file pointer, before the request's number is added */
                   STORE_SEEK,    /* the same, before it is set to the number */
+                  STORE_IDENTIFY, /* a number that is equal only for this file on this computer */
                   STORE_CLOSE
 };
 
@@ -39,6 +40,10 @@ static inline bool store_continues(const struct store_request *request, struct s
 {
     return request->continues && !reply.error && reply.number == request->number;
 }
+
+/* Writes the struct, its strips and the data of a write to |bytes|. Returns their length. */
+size_t store_write_request(char *bytes, const struct store_request *request,
+                           const struct strip *strips, const void *data);
 
 /* The caller of the other functions must have this lock. */
 void store_lock(void);

@@ -316,6 +316,40 @@ static void threads(void)
     MPI_File_close(&file);
 }
 
+/* The number behind |label| in the kernel's counts of this thread's I/O. */
+static long long io_count(const char *label)
+{
+    char text[1024] = "";
+    FILE *counts = fopen("/proc/thread-self/io", "r");
+    if (!counts || fread(text, 1, sizeof(text) - 1, counts) == 0)
+        abort();
+    fclose(counts);
+    return strtoll(strstr(text, label) + strlen(label), NULL, 10);
+}
+
+/* The last rank writes one block behind the single bytes of the others, which leave gaps. */
+static void pieces(void)
+{
+    enum { PIECES = 3 << 19, GAPPED = 100 };
+    char *bytes = malloc(PIECES);
+    memset(bytes, 'a' + rank, PIECES);
+    open_all("pieces", CREATE);
+    if (rank < 3)
+        set_view(rank, MPI_CHAR, every(3, MPI_CHAR), "native");
+    else
+        MPI_File_set_view(file, 3L * PIECES, MPI_CHAR, MPI_CHAR, "native", MPI_INFO_NULL);
+    const long long calls = io_count("syscw:");
+    MPI_File_write_all(file, bytes, rank == 1 ? PIECES - GAPPED : PIECES, MPI_CHAR, &status);
+    show("few calls", io_count("syscw:") - calls < 2000);
+    MPI_File_set_view(file, 0, MPI_CHAR, MPI_CHAR, "native", MPI_INFO_NULL);
+    const long long read_bytes = io_count("rchar:");
+    if (rank == 1)
+        MPI_File_read(file, bytes, PIECES, MPI_CHAR, &status);
+    show("reads itself", io_count("rchar:") - read_bytes >= PIECES);
+    MPI_File_close(&file);
+    free(bytes);
+}
+
 /* The last rank is the first of this communicator. */
 static void reversed(void)
 {
@@ -336,7 +370,8 @@ int main(int argc, char **argv)
     } cases[] = {{"matrix", matrix},   {"irregular", irregular}, {"atomic", atomic},
                  {"shared", shared},   {"busy", busy},           {"external", external},
                  {"sizes", sizes},     {"errors", errors},       {"fatal", fatal},
-                 {"threads", threads}, {"reversed", reversed},   {"digits", digits}};
+                 {"threads", threads}, {"reversed", reversed},   {"digits", digits},
+                 {"pieces", pieces}};
     MPI_Init(&argc, &argv);
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     for (int i = 1; i < argc; i++)

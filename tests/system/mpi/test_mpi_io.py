@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """MPI-IO by four ranks, on one host and on hosts with separate homes. files.c has the cases."""
 import array
+import os
 import struct
 
 import pytest
@@ -44,6 +45,15 @@ def test_views_give_each_rank_its_part_of_one_file(vm, run, where):
         ">8i", 0, 1, 2, 3, 0, -1000, -2000, -3000)
     assert vm.read("digits") == "01234567"
     assert not (vm.folder / "sizes").exists()
+
+
+@pytest.mark.skipif(not os.path.exists("/proc/thread-self/io"), reason="no counts of I/O")
+def test_small_pieces_are_gathered_and_the_first_host_does_its_own_io(vm, run):
+    run("pieces", "--host north:2,south:2",
+        out=lines(("few calls", 1), ("reads itself", 0, 1, 0, 0)))
+    count = 3 << 19
+    is_right = vm.read("pieces") == "abc" * (count - 100) + "a\0c" * 100 + "d" * count
+    assert is_right
 
 
 def test_the_first_rank_orders_accesses_also_while_it_computes(vm, run):
