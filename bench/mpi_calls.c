@@ -1,21 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Times MPI's collective calls and a halo exchange, with any MPI library.
+/* Times MPI's messages, collective calls, files and windows, with any MPI library.
  *
  *     mpi_calls MS [CALL:BYTES]...
  *
  * Each call runs for about MS milliseconds, and rank 0 prints its name and the microseconds of one
  * step in the median batch. Without a call the program only starts and ends. */
 #include <mpi.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BATCHES = 9, WARM_STEPS = 40, GRID_COLUMNS = 34 };
+enum { BATCHES = 9, WARM_STEPS = 40, GRID_COLUMNS = 34, BURST = 64, PIECE_DOUBLES = 8 };
+enum need { NOTHING, WHOLE_FILE, INTERLEAVED_FILE, WINDOW, LOCKED_WINDOW };
 
 struct work {
     int count; /* doubles in a message */
     double *in, *out;
     MPI_Datatype column;
+    MPI_File file;
+    MPI_Win window;
 };
 
 static int rank, size;
@@ -69,11 +73,147 @@ static void halo(const struct work *work, long step)
     MPI_Waitall(4, requests, statuses);
 }
 
+static void synchronous(const struct work *work, long step)
+{
+    if (rank == step % 2)
+        MPI_Ssend(work->in, work->count, MPI_DOUBLE, 1 - rank, 0, MPI_COMM_WORLD);
+    else
+        ping(work, step);
+}
+
+static void burst(const struct work *work, long step)
+{
+    MPI_Request requests[BURST];
+    MPI_Status statuses[BURST];
+    const int peer = rank ^ 1;
+    for (int i = 0; i < BURST; i++) {
+        if (rank % 2 == step % 2)
+            MPI_Isend(work->in, work->count, MPI_DOUBLE, peer, 0, MPI_COMM_WORLD, &requests[i]);
+        else
+            MPI_Irecv(work->out + (size_t)i * (size_t)work->count, work->count, MPI_DOUBLE, peer, 0,
+                      MPI_COMM_WORLD, &requests[i]);
+    }
+    MPI_Waitall(BURST, requests, statuses);
+}
+
+static void reduce_local(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Reduce_local(work->in, work->out, work->count, MPI_DOUBLE, MPI_SUM);
+}
+
+static void maxloc(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Allreduce(work->in, work->out, work->count / 2, MPI_DOUBLE_INT, MPI_MAXLOC, MPI_COMM_WORLD);
+}
+
+static void reduce_scatter(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Reduce_scatter_block(work->in, work->out, work->count, MPI_DOUBLE, MPI_SUM, MPI_COMM_WORLD);
+}
+
+static void allgather(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Allgather(work->in, work->count, MPI_DOUBLE, work->out, work->count, MPI_DOUBLE,
+                  MPI_COMM_WORLD);
+}
+
+static void write_together(const struct work *work, long step)
+{
+    (void)step;
+    MPI_File_write_at_all(work->file, 0, work->in, work->count, MPI_DOUBLE, MPI_STATUS_IGNORE);
+}
+
+static void read_together(const struct work *work, long step)
+{
+    (void)step;
+    MPI_File_read_at_all(work->file, 0, work->out, work->count, MPI_DOUBLE, MPI_STATUS_IGNORE);
+}
+
+static void read_alone(const struct work *work, long step)
+{
+    (void)step;
+    MPI_File_read_at(work->file, 0, work->out, work->count, MPI_DOUBLE, MPI_STATUS_IGNORE);
+}
+
+static int next_rank(void)
+{
+    return (rank + 1) % size;
+}
+
+static void put(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Put(work->in, work->count, MPI_DOUBLE, next_rank(), 0, work->count, MPI_DOUBLE,
+            work->window);
+    MPI_Win_flush(next_rank(), work->window);
+}
+
+static void get(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Get(work->out, work->count, MPI_DOUBLE, next_rank(), 0, work->count, MPI_DOUBLE,
+            work->window);
+    MPI_Win_flush(next_rank(), work->window);
+}
+
+static void accumulate(const struct work *work, long step)
+{
+    (void)step;
+    MPI_Accumulate(work->in, work->count, MPI_DOUBLE, next_rank(), 0, work->count, MPI_DOUBLE,
+                   MPI_SUM, work->window);
+    MPI_Win_flush(next_rank(), work->window);
+}
+
+static void fetch_and_add(const struct work *work, long step)
+{
+    MPI_Fetch_and_op(&step, work->out, MPI_LONG, next_rank(), 0, MPI_SUM, work->window);
+    MPI_Win_flush(next_rank(), work->window);
+}
+
+static void lock(const struct work *work, long step)
+{
+    MPI_Win_lock(MPI_LOCK_EXCLUSIVE, next_rank(), 0, work->window);
+    MPI_Put(&step, 1, MPI_LONG, next_rank(), 0, 1, MPI_LONG, work->window);
+    MPI_Win_unlock(next_rank(), work->window);
+}
+
+static void fence(const struct work *work, long step)
+{
+    MPI_Win_fence(0, work->window);
+    MPI_Put(&step, 1, MPI_LONG, next_rank(), 0, 1, MPI_LONG, work->window);
+    MPI_Win_fence(0, work->window);
+}
+
 static const struct call {
     const char *name;
     void (*run)(const struct work *work, long step);
-} calls[] = {{"ping", ping},           {"barrier", barrier},   {"broadcast", broadcast},
-             {"allreduce", allreduce}, {"alltoall", alltoall}, {"halo", halo}};
+    enum need need;
+} calls[] = {{"ping", ping, NOTHING},
+             {"barrier", barrier, NOTHING},
+             {"broadcast", broadcast, NOTHING},
+             {"allreduce", allreduce, NOTHING},
+             {"alltoall", alltoall, NOTHING},
+             {"halo", halo, NOTHING},
+             {"ssend", synchronous, NOTHING},
+             {"burst", burst, NOTHING},
+             {"reduce_local", reduce_local, NOTHING},
+             {"maxloc", maxloc, NOTHING},
+             {"reduce_scatter", reduce_scatter, NOTHING},
+             {"allgather", allgather, NOTHING},
+             {"write", write_together, WHOLE_FILE},
+             {"read", read_alone, WHOLE_FILE},
+             {"write_pieces", write_together, INTERLEAVED_FILE},
+             {"read_pieces", read_together, INTERLEAVED_FILE},
+             {"put", put, LOCKED_WINDOW},
+             {"get", get, LOCKED_WINDOW},
+             {"accumulate", accumulate, LOCKED_WINDOW},
+             {"fetch_and_add", fetch_and_add, LOCKED_WINDOW},
+             {"lock", lock, WINDOW},
+             {"fence", fence, WINDOW}};
 
 /* Returns the seconds of the slowest rank. */
 static double time_batch(const struct call *call, const struct work *work, long steps)
@@ -115,15 +255,62 @@ static double *new_doubles(size_t count)
     return doubles;
 }
 
+/* Each rank has a block of the file, or every |size|th piece of it. */
+static void open_file(struct work *work, bool is_interleaved)
+{
+    const int doubles = is_interleaved ? PIECE_DOUBLES : work->count;
+    const MPI_Aint bytes = doubles * (MPI_Aint)sizeof(double);
+    MPI_Datatype piece, spaced;
+    MPI_File_set_errhandler(MPI_FILE_NULL, MPI_ERRORS_ARE_FATAL);
+    MPI_File_open(MPI_COMM_WORLD, "mpi_calls.data",
+                  MPI_MODE_CREATE | MPI_MODE_RDWR | MPI_MODE_DELETE_ON_CLOSE, MPI_INFO_NULL,
+                  &work->file);
+    MPI_Type_contiguous(doubles, MPI_DOUBLE, &piece);
+    MPI_Type_create_resized(piece, 0, bytes * size, &spaced);
+    MPI_Type_commit(&spaced);
+    MPI_File_set_view(work->file, bytes * rank, MPI_DOUBLE, is_interleaved ? spaced : MPI_DOUBLE,
+                      "native", MPI_INFO_NULL);
+    MPI_Type_free(&piece);
+    MPI_Type_free(&spaced);
+    write_together(work, 0);
+}
+
+static void provide(struct work *work, enum need need)
+{
+    double *memory;
+    if (need == WHOLE_FILE || need == INTERLEAVED_FILE)
+        open_file(work, need == INTERLEAVED_FILE);
+    if (need < WINDOW)
+        return;
+    MPI_Win_allocate(work->count * (MPI_Aint)sizeof(double), sizeof(double), MPI_INFO_NULL,
+                     MPI_COMM_WORLD, &memory, &work->window);
+    memset(memory, 0, (size_t)work->count * sizeof(double));
+    MPI_Barrier(MPI_COMM_WORLD);
+    if (need == LOCKED_WINDOW)
+        MPI_Win_lock_all(0, work->window);
+}
+
+static void give_up(struct work *work, enum need need)
+{
+    if (need == LOCKED_WINDOW)
+        MPI_Win_unlock_all(work->window);
+    if (need >= WINDOW)
+        MPI_Win_free(&work->window);
+    else if (need != NOTHING)
+        MPI_File_close(&work->file);
+}
+
 static void measure(const struct call *call, const char *word, double ms)
 {
     struct work work = {.count = (int)(strtol(strchr(word, ':') + 1, NULL, 10) / 8)};
     const size_t doubles = (size_t)work.count * (size_t)(call->run == halo ? GRID_COLUMNS : size);
     work.in = new_doubles(doubles + 1);
-    work.out = new_doubles(doubles + 1);
+    work.out = new_doubles((call->run == burst ? BURST * doubles : doubles) + 1);
     MPI_Type_vector(work.count, 1, GRID_COLUMNS, MPI_DOUBLE, &work.column);
     MPI_Type_commit(&work.column);
+    provide(&work, call->need);
     const double us = step_us(call, &work, ms);
+    give_up(&work, call->need);
     if (rank == 0)
         printf("%s %.4f\n", word, us);
     MPI_Type_free(&work.column);

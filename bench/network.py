@@ -184,7 +184,8 @@ def by_mpi(player: Any, network: Network, program: str, first: int = 0, each: in
                {**ENVIRONMENT, "UCX_TLS": "tcp,self", "UCX_NET_DEVICES": "eth0"})
         return
     settings = {"plm_rsh_agent": shell, "plm_rsh_no_tree_spawn": "1",
-                "pml": "ob1", "btl": "tcp,self" + ",vader" * (each > 1), "rtc": "^hwloc"}
+                "pml": "ob1", "btl": "tcp,self" + ",vader" * (each > 1), "rtc": "^hwloc",
+                "osc": "sm,pt2pt"}
     yield ([*enter(network.pids[0]), player.launcher, *player.arguments, *player.yielding,
             "--bind-to", "none", *["--map-by", "node"] * is_dealt, "-H", *places],
            {**ENVIRONMENT, "TMPDIR": str(player.work), **one_session(player),

@@ -64,6 +64,24 @@ CALLS = {"barrier:0": ("barrier", [0]),
          **{f"halo:{size}": (f"halo exchange of two strided columns of {size_name(size)}",
                              [size] * 2) for size in (512, 8 * KIB, 128 * KIB)}}
 
+# The same for files, windows and the rarer calls; with the goals on one host and between hosts.
+FEATURES: dict[str, tuple[str, float, float | None]] = {
+    "ssend:8": ("MPI_Ssend of 8 B", 1, 1),
+    "burst:8": ("64 short messages in flight", 0.8, 0.8),
+    f"reduce_local:{128 * KIB}": ("MPI_Reduce_local of 128 KiB", 0.9, 0.9),
+    f"maxloc:{MIB}": ("allreduce of 1 MiB with MPI_MAXLOC", 0.9, None),
+    "reduce_scatter:8": ("reduce-scatter of 8 B", 0.9, 0.9),
+    "allgather:8": ("allgather of 8 B", 0.9, 0.9),
+    f"write:{16 * MIB}": ("MPI-IO, a collective write of 16 MiB", 1.1, None),
+    "read:64": ("MPI-IO, a read of 64 B", 1.1, None),
+    "write_pieces:1280000": ("MPI-IO, writing 20,000 interleaved pieces", 0.2, 0.2),
+    "read_pieces:1280000": ("MPI-IO, reading them", 1.1, None),
+    **{f"{call}:{size}": (f"window, {call.replace('_', ' ')} of {size_name(size)}", 1,
+                          1 if size < KIB else None)
+       for call in ("put", "get", "accumulate") for size in (8, 128 * KIB)},
+    **{f"{call}:8": (f"window, {call.replace('_', ' ')}", 1, 1)
+       for call in ("fetch_and_add", "lock", "fence")}}
+
 
 # ---- launching ----
 
@@ -134,7 +152,7 @@ def play_netpipe(player: Any, measure: Measure, scale: Scale) -> Figures:
 
 def play_calls(player: Any, measure: Measure, scale: Scale) -> Figures:
     return dict(values(mpirun(player, measure,
-                              [calls_program(player), str(scale["data_ms"]), *CALLS])))
+                              [calls_program(player), str(scale["data_ms"]), *measure.metrics])))
 
 
 def found(pattern: str, text: str) -> float:
@@ -250,6 +268,9 @@ def measures_at(place: str) -> Iterator[Measure]:
                       feels_distance=sizes is SHORT)
     yield measure("calls", "calls", "calls",
                   {word: title + ", µs" for word, (title, _) in CALLS.items()}, feels_distance=True)
+    yield measure("features", "features", "calls",
+                  {word: title + ", µs" for word, (title, *_) in FEATURES.items()},
+                  feels_distance=True)
     yield measure("lammps", "LAMMPS", "lmp", {"s": "s"}, (OURS, *OPEN_MPI))
     yield measure("hpl", "HPL", "hpcc", {"s": "s"}, (OURS, *OPEN_MPI))
     yield measure("start", "start and end", "start", {"ms": "ms"},
@@ -269,6 +290,9 @@ def goals_at(place: str) -> Iterator[Goal]:
     yield goal("NetPIPE, from there to 8 MiB", "long", LONG, (1.1, 1.1), is_long=True)
     for word, (title, sizes) in CALLS.items():
         yield goal(title, "calls", word, (1, 1.1), is_long=sizes[0] in LONG)
+    for word, (title, on_host, between) in FEATURES.items():
+        yield Goal(title, f"mpi_features_{place}", word, between if place == HOSTS else on_host,
+                   OPEN_MPI, "µs")
     yield goal("LAMMPS, 4,000 atoms", "lammps", "s", (1.03, 1.1), "s")
     yield goal("HPL from hpcc", "hpl", "s", (1.03, 1.1), "s")
     yield goal("start and end of a trivial program", "start", "ms", (0.3, 0.5), "ms")
