@@ -74,7 +74,7 @@ if have_os
     'controller/host_states.c', 'controller/offers.c', 'controller/takeover.c',
     'controller/pacing.c', 'controller/readd_hosts.c', 'controller/remote.c',
     'controller/clusters.c', 'controller/cuts.c', 'controller/recruit.c',
-    'controller/run_status.c')
+    'controller/run_status.c', 'controller/interruption.c')
   starter = fs.read('worker/starter.sh').replace('\\', '\\\\').replace('"', '\\"')
   configure_file(input: 'starter_text.h.in', output: 'starter_text.h',
                  configuration: {'text': starter.replace('\n', '\\n')})

@@ -5,6 +5,7 @@
 #include "run/controller/clusters.h"
 #include "run/controller/dispatch.h"
 #include "run/controller/gateway.h"
+#include "run/controller/interruption.h"
 #include "run/controller/run_status.h"
 #include "run/controller/takeover.h"
 #include "run/util/termseq.h"
@@ -99,7 +100,7 @@ static void take_cut_off(struct controller *run, pid_t daemon)
 {
     const double dead_after_s = settings_get(SETTING_PVM_DEAD_AFTER).number;
     const uint64_t least_us = (uint64_t)(dead_after_s * OUTAGE_DEAD_AFTERS * US_PER_S);
-    const uint64_t oldest_us = dispatch_oldest_us(&run->dispatch);
+    const uint64_t oldest_us = interruption_oldest_us(&run->dispatch);
     run->suspended_daemon = run->has_started_machine && run->is_temporary ? daemon : 0;
     run->is_cut_off = daemon != 0;
     run->give_up_us = now_us() + MAX_OF(least_us, oldest_us);
@@ -337,10 +338,10 @@ static void bring_back_work(struct controller *run)
     struct dispatch *dispatch = &run->dispatch;
     struct termseq termseq;
     const int signals = count_signals();
-    if (!dispatch_has_work_away(dispatch) || run->store->supply(run->store->self) == SUPPLY_OVER)
+    if (!interruption_has_work_away(dispatch) || run->store->supply(run->store->self) == SUPPLY_OVER)
         return;
     termseq_parse(run->options->term_seq, &termseq);
-    dispatch_interrupt(dispatch);
+    interruption_begin(dispatch);
     if (signal_to_end() == SIGINT)
         display_say(run->display,
                     "fetching the files of the ended jobs; Ctrl-C again gives them up");
@@ -348,11 +349,11 @@ static void bring_back_work(struct controller *run)
         const uint64_t until_us = run->heard_us + termseq.total_us + LEAVE_US;
         run->store->turn(run->store->self, run->is_settled, false);
         dispatch_act(dispatch, &run->channel.out);
-        if (!dispatch_has_work_away(dispatch) || run->is_cut_off || now_us() >= until_us)
+        if (!interruption_has_work_away(dispatch) || run->is_cut_off || now_us() >= until_us)
             break;
         wait_for_events(run, until_us);
     }
-    if (dispatch_has_work_away(dispatch))
+    if (interruption_has_work_away(dispatch))
         display_say(run->display, "the files of the jobs that were still running are lost");
 }
 

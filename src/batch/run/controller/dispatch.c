@@ -697,33 +697,6 @@ static void send_due_files(struct dispatch *dispatch)
     }
 }
 
-uint64_t dispatch_oldest_us(const struct dispatch *dispatch)
-{
-    const uint64_t now = clock_wall_us();
-    const uint64_t start_us = remotes_first_start_us(&dispatch->workers, dispatch->queue,
-                                                     dispatch->plan, NULL);
-    return now - MIN_OF(start_us, now);
-}
-
-bool dispatch_has_work_away(const struct dispatch *dispatch)
-{
-    const bool holds_results = remotes_keep_results(&dispatch->workers);
-    return remotes_first_start_us(&dispatch->workers, dispatch->queue, dispatch->plan,
-                                  holds_results ? NULL : plan_uses_scratch) != NEVER;
-}
-
-void dispatch_interrupt(struct dispatch *dispatch)
-{
-    static uint64_t ids[2 * SLOTS_MAX];
-    dispatch_stop(dispatch);
-    dispatch->is_interrupted = true;
-    MAP_EACH(struct remote, remote, &dispatch->workers) {
-        const size_t count = pvmjobs_worker_jobs(dispatch->queue, remote->id, ids, ARRAY_LEN(ids));
-        for (size_t k = 0; k < MIN_OF(count, ARRAY_LEN(ids)); k++)
-            record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, ids[k], NULL, 0);
-    }
-}
-
 void dispatch_give_up_hosts(struct dispatch *dispatch)
 {
     const struct options *options = dispatch->options;

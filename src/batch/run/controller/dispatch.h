@@ -98,8 +98,6 @@ uint64_t dispatch_failures(const struct dispatch *dispatch);
 size_t dispatch_host_count(const struct dispatch *dispatch);
 /* Sends the files for all jobs again to the workers that may have an earlier |edition|. */
 void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition);
-/* How long the oldest running job has run. */
-uint64_t dispatch_oldest_us(const struct dispatch *dispatch);
 /* No further worker will come: with --nonall, fails the jobs of the hosts that have none. */
 void dispatch_give_up_hosts(struct dispatch *dispatch);
 /* Running jobs go on, even if they are too many now. */
@@ -113,11 +111,6 @@ bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, enum reason_code co
 void dispatch_retry(struct dispatch *dispatch, struct binding binding);
 /* Cancels the jobs that have not started. */
 void dispatch_stop(struct dispatch *dispatch);
-/* True if a job runs in a temporary folder, whose files would go with its worker; or if
- * results that hosts keep may wait for a running job. */
-bool dispatch_has_work_away(const struct dispatch *dispatch);
-/* Stops, and ends the jobs that run. They get no result, but the store keeps their files. */
-void dispatch_interrupt(struct dispatch *dispatch);
 /* All workers are out of reach, and their jobs are not to blame. */
 void dispatch_drop_workers(struct dispatch *dispatch);
 

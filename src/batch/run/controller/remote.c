@@ -156,6 +156,14 @@ bool remote_is_standby(const struct remote *remote, const struct options *option
                                                            options->first_host));
 }
 
+void remote_cancel_jobs(struct remote *remote, const struct pvmjobs *queue)
+{
+    static uint64_t ids[2 * SLOTS_MAX];
+    const size_t count = pvmjobs_worker_jobs(queue, remote->id, ids, ARRAY_LEN(ids));
+    for (size_t i = MIN_OF(count, ARRAY_LEN(ids)); i-- > 0;) /* or a waiting one would start */
+        record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, ids[i], nullptr, 0);
+}
+
 void remote_take_standby(struct remote *remote, const struct record *record)
 {
     remote->standby = record->number == STANDBY_HOLDS ? STANDBY_HOLDS : STANDBY_UNABLE;

@@ -65,6 +65,8 @@ uint64_t remotes_first_start_us(const struct map *remotes, const struct pvmjobs 
                                 bool (*counts)(const struct plan *plan, const struct site *site));
 /* True if the run is a launch, and |remote| is not on its first host. */
 bool remote_is_standby(const struct remote *remote, const struct options *options);
+/* Asks it to end its jobs, or to return those that have not started. */
+void remote_cancel_jobs(struct remote *remote, const struct pvmjobs *queue);
 /* Takes a RECORD_STANDBY. */
 void remote_take_standby(struct remote *remote, const struct record *record);
 /* Hosts and compute nodes that take jobs. */

@@ -4,6 +4,7 @@
 
 #include "os/clock.h"
 #include "run/controller/controller.h"
+#include "run/controller/interruption.h"
 #include "run/controller/run_status.h"
 #include "run/controller/takeover.h"
 #include "runs/journal/outcome.h"
@@ -347,7 +348,7 @@ static void follow_catalog(void *self, bool is_settled, bool is_readable)
     struct primary *primary = run->primary;
     const bool has_adopted = is_settled && dispatch->adopting_count == 0;
     describe_workers(dispatch, is_settled, primary);
-    primary->holds_cancel = dispatch_has_work_away(dispatch);
+    primary->holds_cancel = interruption_has_work_away(dispatch);
     host_folders_tell(&dispatch->folders, !primary->has_workers);
     primary_act(primary);
     dispatch_renew_files(dispatch, primary->staged_edition);
