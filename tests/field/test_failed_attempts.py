@@ -149,9 +149,9 @@ def test_the_folder_of_an_empty_file_is_withheld_with_it(vm, north):
 
 @full
 @pytest.mark.parametrize("way", WAYS)
-def test_a_withheld_stamp_beside_a_checkpoint_is_named(vm, north, way):
+def test_a_withheld_stamp_beside_a_checkpoint_needs_no_message(vm, north, way):
     gate = write_job(vm, north, home_of(vm, north, "north"), "echo >state; false >stamp")
-    assert "empty files, such as stamp" in run(vm, way, "-S :,north --retries 2 ./job ::: a b")
+    assert "empty files" not in run(vm, way, "-S :,north --retries 2 ./job ::: a b")
     vm.end(gate)
 
 

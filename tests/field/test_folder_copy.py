@@ -49,10 +49,10 @@ def test_a_prepared_folder_is_renewed_after_a_job_has_changed_it(vm):
     assert done.out == "1\n2\n"
 
 
-def test_a_changed_file_that_no_job_names_is_told(vm, north):
+def test_a_changed_file_that_no_job_names_reaches_the_next_job(vm, north):
     done = vm.sh(f"echo old >in; (echo 1; until [ -e {north.home}/done ]; do sleep .02; done;"
                  f"echo newer >in; echo 2) | {RUN} sh -c 'cat i?; : >~/done' >out")
-    assert "in has changed here during the run" in done.err
+    assert (vm.read("out"), done.err) == ("old\nnewer\n", "")
 
 
 def test_no_host_gets_what_a_local_job_is_writing(vm):

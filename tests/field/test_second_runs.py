@@ -34,60 +34,25 @@ def with_edit(vm, north, command, edit):
 
 
 @pytest.mark.parametrize("options, edit", [
-    ("-S :", "echo new >settings"), ("-S : --detach", "echo new >s; mv s settings"),
-    ("--no-local --basefile settings", "echo new >settings"),
-    pytest.param("-S :", "rm settings", marks=full),
-    pytest.param("--no-local --detach --transferfile settings", "echo new >settings", marks=full)])
-def test_an_edit_is_named_but_no_result(vm, north, options, edit):
+    ("", "echo new >settings"), ("--basefile settings", "echo new >settings"),
+    pytest.param("", "echo new >s; mv s settings", marks=full)])
+def test_after_an_edit_no_host_goes_on_with_the_old_file(vm, north, options, edit):
     vm.write("job", f"#!/bin/sh\n{GATE}; cat settings >$1.out; :")
     vm.sh("echo old | tee settings {1..20}.out")
-    command = f"pvm run -j1 --name a -S north {options} ./job ::: {{1..20}}"
-    done = with_edit(vm, north, command, edit)
-    assert re.findall(r"(.*) ha\w+ changed here", done.err) == ["pvm run: settings"]
+    with_edit(vm, north, f"pvm run -j1 -S north,: {options} ./job ::: {{1..20}}", edit)
+    vm.sh("cat {3..20}.out | sort -u", "new\n")
 
 
-@pytest.mark.parametrize("read, is_named", [("$1 b", True), ("$1", False)])
-def test_an_edited_input_is_named_if_other_jobs_read_it(vm, north, read, is_named):
-    vm.write("job", f"#!/bin/sh\n{GATE}; cat {read}")
-    done = with_edit(vm, north, f"touch a b; {RUN} --delay 0.001 ./job ::: a b", "echo new >b")
-    assert ("b has changed here" in done.err) == is_named
-
-
-@full
-@pytest.mark.parametrize("options", ["", "--detach"])
-def test_edits_are_named_but_no_work_that_only_a_job_here_has(vm, north, options):
-    """The user changes what the job on north reads, and adds a file to that job's folder."""
-    vm.write("job", f"""#!/bin/sh\nd=$(basename $1 .in); echo $d >~/mine; {GATE}; cat ?/read
-        [ $HOME != {vm.home} ] || echo new | tee $d/program $d.log $1.index""")
-    vm.sh("mkdir a b; seq 99 | tee {a,b}/{program,read}; chmod +x ?/program")
-    done = with_edit(vm, north, f"pvm run -j1 --name a -S north,: {options} ./job ::: ./a.in b.in",
-                     "until [ -e ~/came ]; do sleep .02; done; "
-                     f"echo new | tee $(cat ~/mine)/read $(cat {north.home}/mine)/more")
-    here, away = ((home / "mine").read_text().strip() for home in (vm.home, north.home))
-    named = re.findall(r"[.:] (\S+(?:, \S+)*) ha\w+ changed here", done.err)
-    assert set(named) == {f"{here}/read", f"{away}/more"}
+def test_an_edited_input_reaches_the_other_jobs_that_read_it(vm, north):
+    vm.write("job", f"#!/bin/sh\n{GATE}; cat $1 b")
+    done = with_edit(vm, north, f"touch a b c; {RUN} --delay 0.001 ./job ::: a b c", "echo new >b")
+    assert done.out == 3 * "new\n"
 
 
 @full
 def test_a_link_has_its_time_in_the_copy(vm):
     vm.sh("touch a; ln -s a near; ln -s $PWD/a whole; touch -hd @86400 near whole")
     vm.sh(f"{RUN} stat -c %Y ::: near whole", "86400\n" * 2)
-
-
-@full
-def test_a_late_edit_may_hide_an_earlier_one(vm):
-    vm.sh(f"echo 1 >a; {RUN} --detach --name a cat ::: a; pvm runs a wait; echo 22 >a")
-    vm.sh("pvm runs a fetch; pvm runs a remove", err="a has changed here during or after the run")
-
-
-@pytest.mark.parametrize("options", ["--no-local --log log >said", "--results out", *(
-    pytest.param(options, marks=full)
-    for options in ["--results r{}", "--results r.csv", "--detach --results out"])])
-def test_a_new_file_is_named_but_no_result(vm, north, options):
-    vm.write("job", f"#!/bin/sh\n{GATE}; : >$1-$PVM_JOB.out")
-    done = with_edit(vm, north, f"pvm run -j1 --name a -S north {options} ./job ::: ann bob",
-                     "cp -p job stop.out")
-    assert re.search(r"[.:] stop.out has changed here during", done.err)
 
 
 @pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
@@ -200,7 +165,7 @@ def same_as_loop(vm, setup, options, *jobs):
     loop, run = (vm.sh(f"set -e; mkdir -p {top}/work; cd {top}/work; {setup}; {line}; {show}")
                  for top, line in [("loop", f'for job in {words}; do sh -ec "$job"; done'),
                                    ("run", f"{RUN} {options} sh -ec ::: {words}{end}")])
-    assert run.out == loop.out and "changed here" not in run.err
+    assert run.out == loop.out
 
 
 @pytest.mark.parametrize("options", pvmtest.size([""], ["", "--copy-folder", "--detach --name a"]))

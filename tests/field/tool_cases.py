@@ -93,11 +93,7 @@ CASES = [
          "tar xf {} 2>&1", "*.tar",
          "rm -rf p1; seq 7 >p2/key; tar cf 3.tar --mtime=@0 p2/key; rm 2.tar", failures=1,
          accepted=[Accepted(RUN, "A job that fails is reported and logged.",
-                            said=r"job \d failed on north .*|    tar: .*|.* jobs failed; .*")],
-         # Only the archive tells that 1.tar makes p1, and no job in a copy makes such files.
-         beside=[Accepted(MAN, "files that these jobs write are reported as if you had edited them",
-                          said="pvm run: (p1/(broken|link|bin/go),? ){3}have changed here during "
-                               "the run, which jobs in a copy have not seen")]),
+                            said=r"job \d failed on north .*|    tar: .*|.* jobs failed; .*")]),
     Case("rsync", "rsync", "mkdir -p data/sub; seq 5 >data/a; seq 6 >data/sub/b; ln -s a data/l",
          "rsync -a --delete data/ {}", "m1 m2 m3", "rm -r data/sub; seq 8 >data/c"),
     # ---- locale and time zone ----

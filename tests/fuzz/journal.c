@@ -3,8 +3,11 @@
 #include "durable/locator.h"
 
 #include "base/check.h"
+#include "run/protocol/used_files.h"
 #include "runs/journal/request.h"
 #include "runs/journal/spec.h"
+
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -60,11 +63,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_journal(rest);
     found_read(&(struct record){(enum record_type)ANSWER_FOUND, FOUND_LIVE, in}, &found);
     found_fini(&found);
+    struct used_files files = used_files_read(in);
+    for (struct used_file file; used_files_next(&files, &file);)
+        CHECK(strlen(file.name) < size);
     journal_put_header(&locator);
     journal_put(&locator, JOURNAL_LOCATOR, size, data, size);
     read_locator(rd_init(locator.bytes, locator.length));
     while (rd_left(&in) >= 3) {
-        const uint8_t type = rd_u8(&in) % (JOURNAL_INDEX + 2), number = rd_u8(&in) % 8;
+        const uint8_t type = rd_u8(&in) % (JOURNAL_BRIEF + 2), number = rd_u8(&in) % 8;
         const size_t wanted = rd_u8(&in), length = MIN_OF(wanted, rd_left(&in));
         journal_put(&journal, type, number, rd_bytes(&in, length), length);
     }

@@ -34,7 +34,34 @@ bool catalog_result(const struct catalog *catalog, uint64_t number, struct journ
         return false;
     struct rd kept = rd_init(catalog->results.bytes + job->kept_offset,
                              catalog->results.length - job->kept_offset);
-    return journal_read_result(journal_read_text(&kept), result);
+    if (!journal_read_result(journal_read_text(&kept), result))
+        return false;
+    catalog_amend_result(catalog, number, result);
+    return true;
+}
+
+const struct rejection *catalog_rejection(const struct catalog *catalog, uint64_t number)
+{
+    const struct catalog_job *job = catalog_job(catalog, number);
+    return job && job->rejection ? &catalog->rejections.items[job->rejection - 1] : NULL;
+}
+
+void catalog_amend_result(const struct catalog *catalog, uint64_t number,
+                          struct journal_result *result)
+{
+    const struct rejection *rejection = catalog_rejection(catalog, number);
+    if (!rejection)
+        return;
+    result->exit_status = -1;
+    result->signal = 0;
+    result->code = REASON_OTHER;
+    result->reason = rd_init(strbuf_text(&rejection->text), rejection->text.length);
+}
+
+bool catalog_rejects_results(const struct catalog *catalog, const struct suspect *suspect)
+{
+    const uint32_t found = rejections_find_host(&catalog->rejections, suspect->host);
+    return found && catalog->rejections.items[found - 1].result_count <= suspect->result_count;
 }
 
 bool catalog_has_replaced(const struct catalog *catalog, uint64_t number, uint64_t result_number)
@@ -182,6 +209,94 @@ static enum catalog_effect apply_output(struct catalog *catalog, struct journal_
     return CATALOG_APPLIED;
 }
 
+static uint32_t host_key_of(struct rd host)
+{
+    return (uint32_t)hash_bytes(HASH_BEGIN, host.at, rd_left(&host));
+}
+
+static uint32_t host_key_of_rejection(const struct catalog *catalog, uint32_t place)
+{
+    const struct strbuf *host = &catalog->rejections.items[place - 1].host;
+    return host_key_of(rd_init(strbuf_text(host), host->length));
+}
+
+/* Applies the rejection at |place|, from 1, to the result of |job|. 0, or -1 without memory. */
+static int reject_result(struct catalog *catalog, struct catalog_job *job, uint32_t place)
+{
+    const bool opens = catalog->rejections.items[place - 1].kind == REJECTS_HOST;
+    if (job->state == CATALOG_SUCCEEDED) {
+        catalog->fresh_successes -= MIN_OF(catalog->fresh_successes, 1);
+        catalog->failed_count++;
+        if (catalog->fresh_failures++ == 0)
+            catalog->fresh_status = shell_status(-1, 0);
+    }
+    job->state = opens ? CATALOG_OPEN : CATALOG_FAILED;
+    job->rejection = place;
+    if (!opens)
+        return 0;
+    catalog->fresh_failures -= MIN_OF(catalog->fresh_failures, 1);
+    catalog->failed_count--;
+    catalog->open_count++;
+    catalog->untaken = MIN_OF(catalog->untaken, (size_t)(job - catalog->jobs));
+    return map_put_flags(&catalog->rejections.discarded, job->result_number, 1);
+}
+
+static enum catalog_effect apply_evidence(struct catalog *catalog, struct rd body)
+{
+    struct journal_evidence evidence;
+    if (!journal_read_evidence(body, &evidence))
+        return CATALOG_IGNORED;
+    return rejections_add_evidence(&catalog->rejections, body) < 0 ? CATALOG_NO_MEMORY
+                                                                   : CATALOG_APPLIED;
+}
+
+static bool has_result_of(const struct catalog_job *job, const struct suspect *suspect)
+{
+    return job->state != CATALOG_OPEN && job->result_number > suspect->result_count &&
+           job->host_key == host_key_of(suspect->host);
+}
+
+static enum catalog_effect apply_verdict(struct catalog *catalog, struct journal_record record)
+{
+    struct rejections *rejections = &catalog->rejections;
+    struct journal_verdict verdict;
+    if (!journal_read_verdict(record.body, &verdict) ||
+        record.number > rejections->evidence_count ||
+        (record.number && record.number <= rejections->judged_count))
+        return CATALOG_IGNORED;
+    int status = rejections_add(rejections, record.number, &verdict);
+    if (status < 0 || verdict.kind == REJECTS_NOTHING)
+        return status < 0 ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
+    const uint32_t place = (uint32_t)rejections->count;
+    struct catalog_job *accused = catalog_job(catalog, verdict.suspect.job);
+    catalog->retry_count++;
+    if (verdict.kind != REJECTS_JOB) {
+        ARRAY_EACH(job, catalog->jobs, catalog->count)
+            if (status == 0 && has_result_of(job, &verdict.suspect))
+                status = reject_result(catalog, job, place);
+    } else if (accused && has_result_of(accused, &verdict.suspect)) {
+        status = reject_result(catalog, accused, place);
+    } else if (accused && accused->state == CATALOG_OPEN) {
+        accused->pending = place;
+    }
+    return status < 0 ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
+}
+
+/* Returns the place of the rejection that awaits a |result| of |job|, or 0. A result that only
+ * brings files is followed by a retry anyway, and one that the user has cancelled is final. */
+static uint32_t find_rejection(const struct catalog *catalog, const struct catalog_job *job,
+                               const struct journal_result *result)
+{
+    const uint32_t of_host = rejections_find_host(&catalog->rejections, result->host);
+    if (result->fate || job->is_cancelled)
+        return 0;
+    if (of_host)
+        return of_host;
+    return job->pending && host_key_of_rejection(catalog, job->pending) == host_key_of(result->host)
+               ? job->pending
+               : 0;
+}
+
 static enum catalog_effect apply_result(struct catalog *catalog, struct journal_record record,
                                         uint64_t offset)
 {
@@ -190,13 +305,15 @@ static enum catalog_effect apply_result(struct catalog *catalog, struct journal_
     if (!job || !journal_read_result(record.body, &result))
         return CATALOG_IGNORED;
     const bool has_failed = result.exit_status != 0 || result.signal != 0;
+    const uint32_t rejection = find_rejection(catalog, job, &result);
     if (job->is_cancelled)
         catalog->cancelled_count--;
     *job = (struct catalog_job){.values_end = job->values_end,
                                 .state = has_failed ? CATALOG_FAILED : CATALOG_SUCCEEDED,
                                 .result_number = ++catalog->result_count,
                                 .result_offset = offset,
-                                .kept_offset = catalog->results.length};
+                                .kept_offset = catalog->results.length,
+                                .host_key = host_key_of(result.host)};
     catalog->open_count--;
     catalog->is_launched = false;
     if (has_failed) {
@@ -211,6 +328,8 @@ static enum catalog_effect apply_result(struct catalog *catalog, struct journal_
     catalog->file_bytes += result.output_bytes - printed_bytes;
     if (catalog->keeps_results)
         journal_put_text(&catalog->results, record.body.at, rd_left(&record.body));
+    if (rejection && reject_result(catalog, job, rejection) < 0)
+        return CATALOG_NO_MEMORY;
     return catalog->results.bad ? CATALOG_NO_MEMORY : CATALOG_APPLIED;
 }
 
@@ -224,9 +343,28 @@ static enum catalog_effect apply_cancel(struct catalog *catalog, uint64_t number
     return CATALOG_APPLIED;
 }
 
-/* A resume or retry ends a stop, and --halt-on-error counts from zero again. */
+static bool has_sound_host(const struct catalog *catalog)
+{
+    const struct map *lost = &catalog->rejections.lost_hosts;
+    ARRAY_EACH(job, catalog->jobs, catalog->count) {
+        bool is_sound = job->state == CATALOG_SUCCEEDED;
+        for (size_t i = 0; i < lost->count && is_sound; i++) {
+            const uint32_t place = map_get_flags(lost, lost->entries[i].key);
+            is_sound = job->host_key != host_key_of_rejection(catalog, place);
+        }
+        if (is_sound)
+            return true;
+    }
+    return false;
+}
+
+/* A resume or retry ends a stop, and --halt-on-error counts from zero again. The hosts that a
+ * verdict has taken from the run get a new chance, unless another can do the jobs. */
 static enum catalog_effect begin_afresh(struct catalog *catalog)
 {
+    if (catalog->rejections.lost_hosts.count > 0 &&
+        (catalog->is_stopped || !has_sound_host(catalog)))
+        rejections_lift(&catalog->rejections);
     catalog->is_stopped = false;
     predecessors_renew(&catalog->predecessors);
     catalog->fresh_successes = catalog->fresh_failures = 0;
@@ -282,8 +420,9 @@ static enum catalog_effect apply_stop(struct catalog *catalog, uint64_t code, st
 static enum catalog_effect apply_resume(struct catalog *catalog)
 {
     const bool is_change = catalog->is_paused || catalog->is_launched;
+    const bool lacks_hosts = catalog->rejections.lost_hosts.count > 0 && !has_sound_host(catalog);
     catalog->is_paused = catalog->is_launched = false;
-    if (catalog->is_stopped)
+    if (catalog->is_stopped || lacks_hosts)
         return begin_afresh(catalog);
     return is_change ? CATALOG_APPLIED : CATALOG_IGNORED;
 }
@@ -345,6 +484,13 @@ enum catalog_effect catalog_apply(struct catalog *catalog, const struct journal_
         return apply_output(catalog, *record);
     case JOURNAL_RESULT:
         return apply_result(catalog, *record, offset);
+    case JOURNAL_BRIEF:
+        catalog->brief_count++;
+        return set_text(&catalog->brief, record->body);
+    case JOURNAL_EVIDENCE:
+        return apply_evidence(catalog, record->body);
+    case JOURNAL_VERDICT:
+        return apply_verdict(catalog, *record);
     case JOURNAL_PAUSE:
         return set_flag(&catalog->is_paused, true);
     case JOURNAL_RESUME:
@@ -379,6 +525,8 @@ void catalog_fini(struct catalog *catalog)
     strbuf_fini(&catalog->holders);
     strbuf_fini(&catalog->limits);
     predecessors_fini(&catalog->predecessors);
+    strbuf_fini(&catalog->brief);
+    rejections_fini(&catalog->rejections);
     wr_fini(&catalog->results);
     map_fini(&catalog->tokens);
     map_fini(&catalog->stamps);

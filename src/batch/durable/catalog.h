@@ -14,6 +14,7 @@
 #include "base/str.h"
 #include "durable/journal.h"
 #include "durable/predecessor.h"
+#include "durable/rejection.h"
 
 enum catalog_state { CATALOG_OPEN, CATALOG_SUCCEEDED, CATALOG_FAILED };
 
@@ -29,6 +30,9 @@ struct catalog_job {
     uint64_t result_number; /* among all results, from 1; 0 = it has had none */
     uint64_t result_offset; /* of its record */
     size_t kept_offset;     /* in catalog.results */
+    uint32_t host_key;      /* a hash of its host's name */
+    uint32_t rejection;     /* 1 + the index of the verdict against it; 0 = none */
+    uint32_t pending;       /* the same for a verdict against the attempt that still runs */
 };
 
 struct catalog_term {
@@ -62,7 +66,7 @@ struct catalog {
     uint64_t printed_bytes, file_bytes;       /* of the output and the files of these results */
     uint64_t fresh_successes, fresh_failures; /* since the start, or the last resume or retry */
     int32_t fresh_status;                     /* of the first fresh failure, as a shell has it */
-    uint64_t retry_count;                     /* of the orders that have opened failed jobs */
+    uint64_t retry_count;                     /* of the orders and verdicts that changed failures */
     struct wr results;                        /* with |keeps_results|: each body, as a text */
 
     uint64_t dropped_count; /* so many first results may have lost their output */
@@ -76,6 +80,9 @@ struct catalog {
     struct strbuf holders; /* names that each end with NUL */
     struct strbuf limits;  /* the same for the texts of all JOURNAL_LIMITS */
     struct predecessors predecessors;
+    struct rejections rejections;
+    struct strbuf brief; /* the last; empty if an earlier release has started the run */
+    uint64_t brief_count;
     struct first_host first_host;
     bool was_launched; /* there is a JOURNAL_LAUNCHED */
     bool is_launched;  /* and no result, stop or resume has followed the last */
@@ -98,6 +105,14 @@ struct rd catalog_values(const struct catalog *catalog, uint64_t number);
 /* False for a job that is open, and without |keeps_results|. |result| points into the catalog until
  * the next record. */
 bool catalog_result(const struct catalog *catalog, uint64_t number, struct journal_result *result);
+/* The verdict against the latest result of the job |number|, or NULL. If the job is open, that
+ * result is discarded. */
+const struct rejection *catalog_rejection(const struct catalog *catalog, uint64_t number);
+/* Makes that |result|, as its record has it, a failure if there is such a verdict. */
+void catalog_amend_result(const struct catalog *catalog, uint64_t number,
+                          struct journal_result *result);
+/* True if an earlier verdict on its host covers all results that |suspect| concerns. */
+bool catalog_rejects_results(const struct catalog *catalog, const struct suspect *suspect);
 /* True if a retry has taken back the result |result_number|, which is of the job |number|. */
 bool catalog_has_replaced(const struct catalog *catalog, uint64_t number, uint64_t result_number);
 /* 0 unless the file or folder was sent whole. */

@@ -44,7 +44,10 @@ enum journal_type {
     JOURNAL_AFTER,       /* the id of a run that it waits for; durable/predecessor.h */
     JOURNAL_OPENED,      /* -; a file of the folder that a job in a copy has opened */
     JOURNAL_FIRST_HOST,  /* 1 if it shares the user's directory; the host that runs a launch */
-    JOURNAL_LAUNCHED     /* -; -: the job of a launch runs */
+    JOURNAL_LAUNCHED,    /* -; -: the job of a launch runs */
+    JOURNAL_EVIDENCE,    /* -; struct journal_evidence of durable/rejection.h */
+    JOURNAL_VERDICT,     /* the evidence so far that is judged, or 0; struct journal_verdict */
+    JOURNAL_BRIEF        /* -; that of run/verdict/judge.h, from now on */
 };
 
 struct journal_record {

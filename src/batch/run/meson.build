@@ -56,7 +56,7 @@ if have_os
     'loader/ask_program.c', 'worker/job_loading.c', 'loader/load.c',
     'worker/job_locales.c', 'worker/own_disk.c', 'loader/same_build.c',
     'worker/job_folder.c', 'worker/named_paths.c', 'worker/reattach.c',
-    'worker/remains.c', 'worker/share.c',
+    'worker/job_watch.c', 'worker/remains.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/starter.c', 'worker/stdin_pipe.c',
     'worker/eviction.c', 'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
     'copies/agent.c', 'copies/arrivals.c', 'copies/entry.c', 'copies/first_change.c',
@@ -74,7 +74,7 @@ if have_os
     'controller/host_states.c', 'controller/offers.c', 'controller/takeover.c',
     'controller/pacing.c', 'controller/readd_hosts.c', 'controller/remote.c',
     'controller/clusters.c', 'controller/cuts.c', 'controller/recruit.c',
-    'controller/run_status.c', 'controller/interruption.c')
+    'controller/run_status.c', 'controller/interruption.c', 'controller/verdicts.c')
   starter = fs.read('worker/starter.sh').replace('\\', '\\\\').replace('"', '\\"')
   configure_file(input: 'starter_text.h.in', output: 'starter_text.h',
                  configuration: {'text': starter.replace('\n', '\\n')})

@@ -10,7 +10,7 @@ if have_os
     'query/child_channel.c', 'query/query_server.c', 'query/remote_query.c', 'query/replay.c',
     'query/run_client.c', 'query/checkpoint_request.c',
     'results/answer.c', 'results/fetch.c', 'results/manifest.c', 'results/render.c',
-    'results/verify.c', 'results/latest_checkpoint.c',
+    'results/judging.c', 'results/verify.c', 'results/latest_checkpoint.c',
     'verbs/after.c', 'verbs/history.c', 'verbs/job_list.c', 'verbs/launch.c', 'verbs/resend.c',
     'verbs/restart.c', 'verbs/session.c', 'verbs/steer.c', 'verbs/summary.c', 'verbs/survey.c',
     'verbs/packer.c', 'verbs/push.c', 'verbs/verbs.c')

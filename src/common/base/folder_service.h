@@ -90,6 +90,10 @@
 #define FOLDER_WATCHED "PVMFOLDERWATCHED" /* the task tells its launcher when it has written */
 #define FOLDER_UNWATCHED "PVMFOLDERUNWATCHED" /* the task's use of files is not recorded */
 #define FOLDER_BROUGHT_PREFIX "PVM_BROUGHT_"  /* python/pvm/_worker/_origin.py */
+/* For the launcher of a detached run: the paths of the brief of run/verdict/judge.h, and of the
+ * evidence that its job leaves. */
+#define FOLDER_BRIEF "PVMFOLDERBRIEF"
+#define FOLDER_EVIDENCE "PVMFOLDEREVIDENCE"
 /* The entry sets these for the task. */
 #define FOLDER_HERE "PVMFOLDERHERE"     /* the top of its folder, as it sees that */
 #define FOLDER_ORIGIN "PVMFOLDERORIGIN" /* the real path of the user's folder */

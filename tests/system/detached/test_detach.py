@@ -415,7 +415,6 @@ def test_retry_add_and_resume_send_what_has_changed_also_to_workers_with_the_old
     desk.sh("echo good >a; mkdir other; cd other; pvm runs s retry", err="a has changed, and is")
     assert result("a") == ["one one good"]
     version("two")
-    desk.sh("pvm runs s fetch", err="base has changed since it was sent")
     desk.sh("pvm runs s add b", err="work has changed, and is sent")
     assert result("b") == ["two two b"]
     desk.sh("pvm runs s add late", err="")

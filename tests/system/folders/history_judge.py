@@ -51,6 +51,4 @@ def faults(wanted, got, lines_max):
         wrong.append(f"the status is {got.status}, not {wanted.status}")
     if got.status == 0 and lines_max and len(got.said.splitlines()) > lines_max:
         wrong.append("a good run has too many lines")
-    if "changed here" in got.said:
-        wrong.append("an edit is named that all later jobs have got")
     return wrong

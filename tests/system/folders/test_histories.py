@@ -191,7 +191,7 @@ RIGHT = WANTED._replace(
     ({"k1.state": None}, {}), ({"k1.state.failed1": COPY}, {}),
     ({"z": ("f644", "1\n", "z")}, {}), ({"z": ("f600", *FILE[1:])}, {}), ({"z.job1": FILE}, {}),
     ({".pvm-replaced/2026-01-01": ("d700", "", "")}, {}), ({}, {"log": [(1, -1), (1, 0)]}),
-    ({}, {"status": 1}), ({}, {"said": "one\ntwo\n"}), ({}, {"said": "z has changed here"})])
+    ({}, {"status": 1}), ({}, {"said": "one\ntwo\n"})])
 def test_the_judge_refuses(files, fields):
     tree = {name: entry for name, entry in {**RIGHT.tree, **files}.items() if entry}
     assert not faults(WANTED, RIGHT, 1)

@@ -300,13 +300,13 @@ def test_a_run_keeps_its_build_when_the_program_is_compiled_again(user):
     assert status == 0 and [build for _, build in results] == ["first"] * 9, (results, said)
 
 
-def test_a_run_warns_of_a_new_build_between_the_check_and_the_start_of_a_job(user):
+def test_a_run_tells_of_a_build_that_comes_while_a_job_starts(user):
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
     (user.tmp / folder / "startup").write_text("mv next/prog prog")
     _, results, said = user.run_in(
         folder, "BASH_ENV=startup pvm run --only-hosts -S : './prog; : {}' ::: 1")
-    assert results == [("here", "second")] and "may have run the new build" in said, (results, said)
+    assert results == [("here", "second")] and "prog has changed" in said, (results, said)
 
 
 def test_a_program_behind_the_first_word_travels_or_is_warned_of_once(user):

@@ -64,30 +64,6 @@ def release(north):
     (north.tmp / "go").touch()
 
 
-HOLD = "touch /tmp/held; until test -e /tmp/go; do sleep .02; done"
-OTHERS = ("pvm run -S north --only-hosts 'echo {} >returned-{}' ::: x; "
-          "pvm run -S : --only-hosts --log jobs --results all 'echo {} >out/local-{}.txt' ::: y "
-          ">printed")
-
-
-def test_the_results_of_other_runs_are_no_missed_changes(vm, pair):
-    vm.sh("mkdir out")
-    child = start_held(vm, pair[0], f"pvm run -S north --only-hosts --once '{HOLD}'")
-    vm.sh(OTHERS + "; echo 1 >settings-y", err="")
-    release(pair[0])
-    assert vm.end(child).err.startswith("pvm run: settings-y has changed here during the run")
-
-
-def test_a_job_that_has_read_what_another_run_replaces_gets_a_warning(vm, pair):
-    vm.sh("mkdir out; echo old >returned-x")
-    child = start_held(vm, pair[0], f"pvm run -S north --only-hosts --once 'cat ret*; {HOLD}'")
-    vm.sh(OTHERS, err="")
-    release(pair[0])
-    # Only Linux tells which files a job has opened.
-    rest = "but jobs in a copy had" if vm.build.is_linux() else "which jobs in a copy have not seen"
-    vm.end(child, "old\n", err=f"returned-x has changed here during the run, {rest}")
-
-
 @pytest.mark.parametrize("is_child", [False, pytest.param(True, marks=pytest.mark.full)])
 def test_an_executor_misses_only_the_results_of_runs_that_it_has_started(vm, pair, is_child):
     vm.python("import pvm")

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "run/controller/controller.h"
+#include "run/controller/interruption.h"
 #include "run/controller/run_status.h"
 #include "run/storing/failed_files.h"
 #include "run/storing/replaced.h"
@@ -243,7 +244,7 @@ static const char *obey_order(void *self, enum pvmjobs_order order, uint64_t id)
         return NULL;
     }
     if (order == PVMJOBS_CANCEL) {
-        if (dispatch_cancel(dispatch, id, REASON_JOB_CANCELLED, CANCELLED_REASON))
+        if (interruption_cancel_job(dispatch, id, REASON_JOB_CANCELLED, CANCELLED_REASON))
             return NULL;
         return run_status_format(run->run_status,
                                  "job %" PRIu64 " neither runs nor is next in line", id);
@@ -328,10 +329,13 @@ static int with_skipped_failures(const struct output *output, int status)
 int attached_run(const struct plan *plan, struct feed *feed, struct output *output)
 {
     struct attached run = {.feed = feed, .output = output, .input_state = INPUT_JOB};
+    struct judge *judge = judge_open(&(struct judge_plan){
+        .door = DOOR_JOBS, .directory = plan->folders.text, .per_host = &plan->options->per_host});
     const struct result_store store = {.self = &run,
                                        .keeps_order = output->options->keep_order &&
                                                       output_has_order(output),
                                        .spools = &output->spools,
+                                       .judge = judge,
                                        .open = open_store,
                                        .turn = read_jobs,
                                        .supply = supply_of,
@@ -347,6 +351,7 @@ int attached_run(const struct plan *plan, struct feed *feed, struct output *outp
                                        .set_limits = set_limits,
                                        .summarise = summarise_run};
     const int status = controller_run(plan, &store, output->display, output->error);
+    judge_close(judge);
     if (!output->printer.is_pipe_closed)
         print_summary(&run);
     display_flush(output->display);

@@ -8,6 +8,7 @@
 #include "pool/demand.h"
 #include "pool/slurm_retry.h"
 #include "run/controller/cuts.h"
+#include "run/controller/interruption.h"
 #include "run/files/slurm_script.h"
 #include "run/util/tree.h"
 #include "wire/tid.h"
@@ -71,6 +72,7 @@ static size_t watch_workers(struct dispatch *dispatch, uint32_t host, uint32_t l
         if (is_unfit && !remote->cause && !remote->has_had_jobs && !remote->receipt.count &&
             !remote->lacks_room)
             cluster->is_given_up |= cluster->spare_tries-- <= 0;
+        cluster->is_given_up |= remote->verdict.length > 0; /* its nodes have the same files */
         if (jobs == 0 && (is_unfit || remote->id == cluster->draining ||
                           tenure_is_idle(&remote->tenure, TENURE_IDLE_S_OF_RUN, now))) {
             dismiss(dispatch, remote);
@@ -263,8 +265,9 @@ static void suspect_jobs(struct dispatch *dispatch, const struct remote *remote,
     if (!cluster || count == 0)
         return;
     if (count == 1 && cluster->lacked_memory && map_get(&dispatch->clusters.suspects, *ids))
-        dispatch_cancel(dispatch, *ids, REASON_OTHER,
-                        "its allocation has exceeded its memory; ask for more by --needs-memory");
+        interruption_cancel_job(
+            dispatch, *ids, REASON_OTHER,
+            "its allocation has exceeded its memory; ask for more by --needs-memory");
     for (size_t i = 0; i < count; i++)
         set_add(&dispatch->clusters.suspects, ids[i]);
     const uint32_t half = (uint32_t)(count + 1) / 2;

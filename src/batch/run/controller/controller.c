@@ -248,6 +248,8 @@ static void check_hosts(struct controller *run)
     if (!awaited && takeover_misses_host(&run->dispatch)) {
         takeover_explain_stop(&run->dispatch, &run->fatal);
     } else if (!awaited) {
+        if (run->options->locator && run->dispatch.verdicts.last_loss.length > 0)
+            text_fail(&run->fatal, "no host is left: %s", run->dispatch.verdicts.last_loss.text);
         misfits_refuse(&run->dispatch.misfits, &run->options->needs, &run->fatal);
         text_fail(&run->fatal, "no host can run the jobs%s", remedy_for_hosts(run->options));
     } else if (!run->has_told_wait && run->options->launch) {
@@ -295,7 +297,7 @@ static void settle_host_jobs(struct controller *run)
         if (run->dispatch.host_states.states[i] == HOST_REPEATED)
             pvmjobs_cancel(run->dispatch.queue, i + 1);
     }
-    dispatch_give_up_hosts(&run->dispatch);
+    interruption_give_up_hosts(&run->dispatch);
 }
 
 static void run_loop(struct controller *run)
@@ -338,7 +340,8 @@ static void bring_back_work(struct controller *run)
     struct dispatch *dispatch = &run->dispatch;
     struct termseq termseq;
     const int signals = count_signals();
-    if (!interruption_has_work_away(dispatch) || run->store->supply(run->store->self) == SUPPLY_OVER)
+    if (!interruption_has_work_away(dispatch) ||
+        run->store->supply(run->store->self) == SUPPLY_OVER)
         return;
     termseq_parse(run->options->term_seq, &termseq);
     interruption_begin(dispatch);

@@ -100,33 +100,6 @@ void dispatch_pause(struct dispatch *dispatch, bool is_paused)
         recall_backlogs(dispatch);
 }
 
-/* Fails the job for |reason|. If a worker has the job, it returns the job, or sends a result that
- * replaces this failure. */
-static void give_up_job(struct dispatch *dispatch, struct job *job, const char *reason)
-{
-    job->is_given_up = true;
-    job->result.exit_status = text_fail(&job->result.reason, "%s", reason);
-    pvmjobs_cancel(dispatch->queue, job->binding.number);
-}
-
-bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, enum reason_code code,
-                     const char *reason)
-{
-    const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, id);
-    if (!status || status->state > PVMJOBS_RUNNING)
-        return false;
-    struct job *job = status->job.data;
-    struct remote *remote = map_get(&dispatch->workers, status->worker);
-    if (status->state != PVMJOBS_WAITING)
-        record_put(sender_tail(&remote->site.sender), RECORD_CANCEL, id, NULL, 0);
-    if (!job->host)
-        job->host = NO_HOST_NAME;
-    if (job->result.reason.length == 0)
-        job->result.is_cancelled = code == REASON_JOB_CANCELLED;
-    give_up_job(dispatch, job, reason);
-    return true;
-}
-
 uint64_t dispatch_failures(const struct dispatch *dispatch)
 {
     const struct pvmjobs_counts counts = pvmjobs_count(dispatch->queue);
@@ -209,7 +182,11 @@ static void discard_attempt(const struct dispatch *dispatch, struct job *job)
     remotes_release_kept(&dispatch->workers, job);
     dispatch->store->discard(dispatch->store->self, job);
     strbuf_fini(&job->result.reason);
+    strbuf_fini(&job->judged.outdated);
+    strbuf_fini(&job->judged.failure);
     job->result = (struct result){0};
+    job->judged = (struct judged_attempt){0};
+    job->is_printed = job->has_bad_verdict = false;
     job->position = job->stored_end = 0;
     job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
 }
@@ -235,6 +212,8 @@ static void job_begin(struct dispatch *dispatch, const struct remote *remote, st
 static void job_send(struct dispatch *dispatch, struct remote *remote, struct job *job)
 {
     display_command(dispatch->display, job, false);
+    verdicts_prepare(&dispatch->verdicts, remote, job,
+                     !dispatch->is_settled || dispatch->clusters.is_any);
     int64_t sent_bytes = handover_send(&dispatch->handover, &remote->site, job);
     if (sent_bytes == 0)
         sent_bytes = host_folders_renew(&dispatch->folders, &remote->site, &job->binding,
@@ -457,6 +436,14 @@ static void remote_unfit(struct dispatch *dispatch, struct remote *remote, struc
     strbuf_fini(&problem);
 }
 
+void dispatch_reject_host(struct dispatch *dispatch, struct remote *remote)
+{
+    struct strbuf problem = {0};
+    text_append(&problem, &remote->verdict);
+    remote_unfit(dispatch, remote, problem);
+    remote_cancel_jobs(remote, dispatch->queue);
+}
+
 /* Hosts without GPUs are usual beside those with some, so a host that is too small is named only
  * if the run is refused for lack of hosts. */
 static void remote_misfit(struct dispatch *dispatch, struct remote *remote, struct rd what)
@@ -544,6 +531,8 @@ static void take_output(struct dispatch *dispatch, struct remote *remote, struct
                         struct rd body)
 {
     const uint32_t stream = rd_u32(&body);
+    if (job && verdicts_discard(remote, job))
+        job = NULL;
     if (job && stream < STREAM_COUNT) {
         dispatch->store->take_output(dispatch->store->self, job, stream, body);
         last_output_keep(job, stream, body);
@@ -551,6 +540,26 @@ static void take_output(struct dispatch *dispatch, struct remote *remote, struct
         carry_over_add_changes(&dispatch->handover.carry, job->binding.number, body);
     }
     remote->taken_bytes += rd_left(&body);
+}
+
+static void take_result(struct dispatch *dispatch, struct remote *remote, struct job *job)
+{
+    const uint64_t id = job->binding.number;
+    job->result_at_us = clock_now_ns() / 1000;
+    job->binding.slot = job->result.slot;
+    if (verdicts_repeat(&dispatch->verdicts, remote, job)) {
+        discard_attempt(dispatch, job);
+        job->binding.attempt--;
+        pvmjobs_returned(dispatch->queue, remote->id, id);
+    } else if (job->has_bad_verdict) {
+        pvmjobs_cancel(dispatch->queue, id); /* a retry would not mend it */
+        pvmjobs_result(dispatch->queue, remote->id, id, false, job->result.run_us);
+        halt_if_due(dispatch, &job->result);
+    } else {
+        dispatch_end_attempt(dispatch, remote, job);
+    }
+    if (pvmjobs_find(dispatch->queue, id)->state > PVMJOBS_RUNNING)
+        block_release(job->block); /* with -k its result may wait long */
 }
 
 static void take_folder(struct dispatch *dispatch, struct remote *remote,
@@ -570,7 +579,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, record->number);
     struct job *job = status && status->worker == remote->id ? status->job.data : NULL;
     struct display *display = dispatch->display;
-    if (record->type == RECORD_OUTPUT || record->type == RECORD_RESULT)
+    if (record_is_retained(record))
         remote->receipt.count++;
     switch (record->type) {
     case RECORD_ADOPTED:
@@ -598,13 +607,15 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     case RECORD_OPENED: host_folders_take_opened(&dispatch->folders, record); break;
     case RECORD_READY: take_room(dispatch, remote, record->number); break;
     case RECORD_RESULT:
-        if (job && result_read(record->body, &job->result)) {
-            job->result_at_us = clock_now_ns() / 1000;
-            job->binding.slot = job->result.slot;
-            dispatch_end_attempt(dispatch, remote, job);
-            if (pvmjobs_find(dispatch->queue, record->number)->state > PVMJOBS_RUNNING)
-                block_release(job->block); /* with -k its result may wait long */
-        }
+        if (job && result_read(record->body, &job->result))
+            take_result(dispatch, remote, job);
+        break;
+    case RECORD_EVIDENCE:
+    case RECORD_USED:
+        if (job && record->type == RECORD_USED)
+            handover_note_markers(&dispatch->handover, job, used_files_read(record->body));
+        if (verdicts_take(&dispatch->verdicts, remote, job, record))
+            dispatch_reject_host(dispatch, remote);
         break;
     case RECORD_TAKEN:
         cuts_begin(dispatch->queue, remote, record->number, display);
@@ -697,20 +708,6 @@ static void send_due_files(struct dispatch *dispatch)
     }
 }
 
-void dispatch_give_up_hosts(struct dispatch *dispatch)
-{
-    const struct options *options = dispatch->options;
-    for (size_t i = 0; options->is_nonall && i < options->host_list.count; i++) {
-        const struct pvmjobs_status *status = pvmjobs_find(dispatch->queue, i + 1);
-        if (dispatch->host_states.states[i] == HOST_WORKS || !status ||
-            status->state != PVMJOBS_WAITING)
-            continue;
-        struct job *job = status->job.data;
-        job->host = options->host_list.hosts[i].name.text;
-        give_up_job(dispatch, job, "the host is missing or cannot run the job");
-    }
-}
-
 void dispatch_drop_workers(struct dispatch *dispatch)
 {
     description_interrupt(&dispatch->program);
@@ -743,6 +740,7 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
         store,
         dispatch->queue,
         .display = display};
+    verdicts_init(&dispatch->verdicts, store, &dispatch->folders, &dispatch->workers);
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);
@@ -756,6 +754,7 @@ void dispatch_fini(struct dispatch *dispatch)
     dispatch_stop(dispatch);
     dispatch_drop_workers(dispatch);
     dispatch_act(dispatch, NULL);
+    verdicts_fini(&dispatch->verdicts);
     handover_fini(&dispatch->handover);
     host_folders_fini(&dispatch->folders);
     health_fini(&dispatch->health);

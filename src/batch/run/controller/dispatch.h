@@ -15,6 +15,7 @@
 #include "run/controller/notes.h"
 #include "run/controller/pacing.h"
 #include "run/controller/result_store.h"
+#include "run/controller/verdicts.h"
 #include "run/util/median.h"
 
 /* For run/controller/clusters.h. */
@@ -55,6 +56,7 @@ struct dispatch {
     struct notes notes;
     struct host_folders folders;
     struct handover handover;
+    struct verdicts verdicts;
     size_t folderless_count; /* of those preparing, the workers that wait for the inventory */
     struct description program;
     struct misfits misfits;
@@ -88,6 +90,8 @@ void dispatch_end_attempt(struct dispatch *dispatch, struct remote *remote, stru
 void dispatch_admit(struct dispatch *dispatch, struct remote *remote);
 /* Gives |remote| no further job. */
 void dispatch_retire(struct dispatch *dispatch, struct remote *remote);
+/* Ends the jobs of |remote|, which has got a |verdict|, and gives it no more. */
+void dispatch_reject_host(struct dispatch *dispatch, struct remote *remote);
 /* A RECORD_BATCH, RECORD_WORKER_NEW, _OLD or _END, or RECORD_DELETED. */
 void dispatch_take(struct dispatch *dispatch, struct record *record);
 /* Carries out the queue's actions; the batches for workers are appended to |out|. */
@@ -98,15 +102,10 @@ uint64_t dispatch_failures(const struct dispatch *dispatch);
 size_t dispatch_host_count(const struct dispatch *dispatch);
 /* Sends the files for all jobs again to the workers that may have an earlier |edition|. */
 void dispatch_renew_files(struct dispatch *dispatch, uint64_t edition);
-/* No further worker will come: with --nonall, fails the jobs of the hosts that have none. */
-void dispatch_give_up_hosts(struct dispatch *dispatch);
 /* Running jobs go on, even if they are too many now. */
 void dispatch_limit(struct dispatch *dispatch, const struct limits *limits);
 /* While paused no job starts. */
 void dispatch_pause(struct dispatch *dispatch, bool is_paused);
-/* Makes a job fail, whether it runs or waits. False if the queue has no such unfinished job. */
-bool dispatch_cancel(struct dispatch *dispatch, uint64_t id, enum reason_code code,
-                     const char *reason);
 /* Queues a job again whose failure is committed. Takes over the values. */
 void dispatch_retry(struct dispatch *dispatch, struct binding binding);
 /* Cancels the jobs that have not started. */

@@ -87,22 +87,10 @@ void handover_end_attempt(struct handover *handover, const struct map *remotes, 
         tell_unchanged(handover, job);
 }
 
-/* An empty file may also mark a stage as done, which the next attempt would then do twice. */
-static void tell_withheld(struct handover *handover, const struct job *job, const char *host,
-                          const char *name)
-{
-    char text[PATH_BYTES];
-    if (*name && ++handover->told_count <= TOLD_MAX)
-        display_remark(
-            handover->display,
-            path_format(text,
-                        "job %" PRIu64
-                        " goes on at %s without its empty files, such as %s; if these mark "
-                        "finished steps, write a line into them, and check its results",
-                        job->binding.number, host, name));
-}
-
-/* An attempt that has written no content passes nothing to another host, not even its folders. */
+/* Another host gets no empty files, because these may be all that a broken host could write. So an
+ * attempt that has written no content passes nothing on, not even its directories. Nor does one
+ * that has looked for a file which it leaves empty: that may mark a step as done, and the next
+ * attempt would do the step twice. */
 void handover_pass(struct handover *handover, const struct site *site, struct job *job)
 {
     const struct plan *plan = handover->carry.plan;
@@ -110,14 +98,19 @@ void handover_pass(struct handover *handover, const struct site *site, struct jo
                              (works_in_place(plan, site) && !job->is_in_place);
     const bool moves = !str_equal(job->host, site->name) && !job->result.is_cut;
     const bool is_broken = result_lacks_program(&job->result);
-    const bool is_inherited = job->is_continued && !is_broken &&
+    const bool begins_anew = moves && job->has_marker;
+    const bool is_inherited = job->is_continued && !is_broken && !begins_anew &&
                               (!moves || job->is_in_place ||
                                carry_over_has_content(&handover->carry, job));
     enum attempt_fate fate = moves ? FATE_MOVED : FATE_CONTINUED;
     if (!is_inherited || !needs_files)
         fate = FATE_SUPERSEDED;
     handover->store->keep_files(handover->store->self, job, fate);
-    if (!is_inherited && !is_broken)
+    if (begins_anew) {
+        carry_over_forget(&handover->carry, job->binding.number);
+        job->has_marker = false;
+    }
+    if (begins_anew || (!is_inherited && !is_broken))
         return;
     carry_over_take(&handover->carry, job);
     if (site->has_copy && carry_over_has_gap(&handover->carry, job->binding.number))
@@ -129,8 +122,23 @@ int handover_send(struct handover *handover, struct site *site, struct job *job)
     if (job->needs_tree && !job->is_continued && !plan_uses_scratch(handover->carry.plan, site))
         return text_fail(&job->result.reason, "it has lacked a program, and a repetition would "
                                               "find its files; remove these, and run it again");
-    tell_withheld(handover, job, site->name, carry_over_send(&handover->carry, site, job));
+    job->judged.lacks_empty_files = *carry_over_send(&handover->carry, site, job) != '\0';
     return 0;
+}
+
+/* An earlier run, or an attempt that was not watched, has not told of its markers. */
+void handover_note_markers(const struct handover *handover, struct job *job,
+                           struct used_files files)
+{
+    for (struct used_file file; used_files_next(&files, &file);) {
+        job->has_marker |= file.is_marker;
+        if (file.is_marker && job->judged.lacks_empty_files &&
+            carry_over_withholds(&handover->carry, job->binding.number, file.name))
+            text_fail(&job->judged.failure,
+                      "it has missed the empty file %.200s of its failed attempt, and may have "
+                      "done a step twice; remove its files, and run it again",
+                      file.name);
+    }
 }
 
 bool handover_holds(struct handover *handover, struct remote *remote, const struct job *job)

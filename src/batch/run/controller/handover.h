@@ -13,6 +13,7 @@
 #include "run/controller/health.h"
 #include "run/controller/result_store.h"
 #include "run/files/carry_over.h"
+#include "run/protocol/used_files.h"
 
 /* Begins as zeros, but for the first four members. */
 struct handover {
@@ -41,6 +42,10 @@ int handover_send(struct handover *handover, struct site *site, struct job *job)
  * is given up goes back to the queue, and with |recalls| each. */
 struct job *handover_release(struct handover *handover, const struct map *remotes, bool recalls,
                              uint64_t *due_us);
+/* Takes the files that an attempt has used. It fails the attempt if that has repeated a step for
+ * want of an empty file. */
+void handover_note_markers(const struct handover *handover, struct job *job,
+                           struct used_files files);
 void handover_fini(struct handover *handover);
 
 #endif

@@ -24,6 +24,7 @@ void remote_free(struct remote *remote)
     strbuf_fini(&remote->site.remark);
     strbuf_fini(&remote->site.shortage);
     strbuf_fini(&remote->kept_folder);
+    strbuf_fini(&remote->verdict);
     strbuf_fini(&remote->standby_problem);
     mem_free(remote);
 }

@@ -37,6 +37,9 @@ struct remote {
     enum slurm_end_cause cause; /* of RECORD_TAKEN */
     bool has_had_jobs, is_dismissed;
     bool has_failed_long_job;
+    /* For run/controller/verdicts.h. */
+    enum watching watching; /* by the last RECORD_WATCH */
+    struct strbuf verdict;  /* by which the run has lost this host; or empty */
     /* For run/controller/takeover.h. */
     enum standby_state standby;
     struct strbuf standby_problem; /* that the user has yet to hear */

@@ -14,6 +14,7 @@
 
 #include "run/controller/remote.h"
 #include "run/protocol/job.h"
+#include "run/verdict/judge.h"
 
 /* Texts that results and reports keep. */
 #define HALT_REASON "--halt-on-error has stopped it"
@@ -34,6 +35,7 @@ struct result_store {
     void *self;                      /* the first argument of each function */
     bool keeps_order;                /* commit() gets the jobs in the order of their numbers */
     const struct spool_file *spools; /* has the STREAM_FILES of a job that may be repeated */
+    struct judge *judge;             /* NULL = no job is watched */
 
     /* ---- the loop ---- */
 
@@ -66,6 +68,12 @@ struct result_store {
     void (*acknowledge)(void *self, struct remote *remote);
     /* Takes a RECORD_CLAIM. NULL if no worker outlives its controller. */
     void (*adopt)(void *self, struct remote *remote, struct record claim);
+    /* A bad verdict on |job|, and evidence that the judge has deferred. Both are NULL if the judge
+     * is at home, and no controller takes over. */
+    void (*keep_verdict)(void *self, const struct remote *remote, uint64_t job,
+                         enum verdict verdict, const char *text);
+    void (*keep_evidence)(void *self, const struct remote *remote, uint64_t job,
+                          struct rd evidence);
     /* Changes the |first_host| of the options. Only a detached run needs it. */
     void (*note_first_host)(void *self, const char *name, bool shares_folder);
 

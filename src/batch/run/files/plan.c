@@ -633,6 +633,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .shares_folder = shares_folder(plan, site),
         .sees_folder = plan_sees_folder(plan, site),
         .shares_home = plan_shares_home(plan, site),
+        .has_workdir = options->workdir != NULL,
         .makes_folder = options->workdir && str_equal(options->workdir, "."),
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,

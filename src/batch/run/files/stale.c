@@ -6,22 +6,32 @@
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "run/files/snapshot.h"
+#include "run/options/per_host.h"
 #include "run/storing/failed_files.h"
 #include "run/storing/placement.h"
+#include "run/storing/result_log.h"
 #include "run/util/tree.h"
 #include "system/open_file.h"
 
+#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 
 /* Each costs a stat() for each job. The edit of any other file costs one repeated job. */
 enum { WATCHED_MAX = 100 };
 
+static bool is_waived(const struct stale_files *stale, const char *name)
+{
+    return per_host_matches(&stale->plan->options->per_host, name);
+}
+
 /* ---- the files of the copies ---- */
 
 static bool is_only_rewritten(struct stale_files *stale, const struct inventory_entry *entry,
                               const struct stat *status)
 {
+    if (!status->st_mode || map_get_flags(&stale->copies->disputed, path_key(entry->name)))
+        return false;
     if (map_get_flags(&stale->rewritten, file_stamp(status)))
         return true;
     return (uint64_t)status->st_size == entry->size_bytes && digest_is_known(entry->digest) &&
@@ -41,8 +51,9 @@ static bool is_edited(struct stale_files *stale, const char *name, struct stat *
         map_get_flags(&copies->delivered, key) || plan_is_log(stale->plan, name))
         return false;
     const bool is_current = inventory_is_current(&entry, name, status);
-    return map_get_flags(&copies->disputed, key) ||
-           (!is_current && (!status->st_mode || !is_only_rewritten(stale, &entry, status)));
+    if (is_current && !map_get_flags(&copies->disputed, key))
+        return false;
+    return !is_waived(stale, name) && (is_current || !is_only_rewritten(stale, &entry, status));
 }
 
 static void add_edited(struct stale_files *stale, const char *name)
@@ -54,12 +65,102 @@ static void add_edited(struct stale_files *stale, const char *name)
     need_memory(map_put_flags(&stale->places, path_key(name), place) == 0);
 }
 
+/* ---- listings ---- */
+
+static bool is_listing(const char *name)
+{
+    return str_equal(program_last_name(name), ".");
+}
+
+/* True if the |listing|, such as "data/.", shows the entry |name|. */
+static bool lists(const char *listing, const char *name)
+{
+    const size_t length = strlen(listing) - 1;
+    return strncmp(name, listing, length) == 0 && program_last_name(name) == name + length;
+}
+
+/* The user's shell may be writing the run's output to a new file. */
+static bool is_result(const struct renewal *copies, const struct plan *plan, const char *name)
+{
+    return map_get_flags(&copies->written, path_key(name)) || placement_has_name(name) ||
+           strstr(name, FAILED_ENDING) || plan_is_log(plan, name) ||
+           (S_ISREG(file_mode(name)) && open_file_is_written(name));
+}
+
+static bool would_be_copied(const struct plan *plan, const char *name)
+{
+    struct strbuf part = {};
+    snapshot_list_part(plan, name, &part);
+    const bool is_listed = inventory_next(&part, &(struct inventory_entry){});
+    strbuf_fini(&part);
+    return is_listed;
+}
+
+static void add_entry(struct stale_files *stale, const char *name)
+{
+    words_add(&stale->entries, name);
+    add_edited(stale, name);
+}
+
+static void find_new_entries(struct stale_files *stale, const char *listing)
+{
+    struct other_results others = {.since_us = stale->run_us};
+    char name[PATH_BYTES];
+    struct stat status;
+    DIR *stream = opendir(listing);
+    for (const struct dirent *entry; stream && (entry = readdir(stream));) {
+        path_format(name, "%.*s%s", (int)strlen(listing) - 1, listing, entry->d_name);
+        const uint64_t key = path_key(name);
+        if (*entry->d_name == '.' || map_get(&stale->copies->index, key) ||
+            !set_add(&stale->passed, key))
+            continue;
+        if (lstat(name, &status) == 0 && !S_ISDIR(status.st_mode) &&
+            file_ctime_ns(&status) / NS_PER_US >= stale->run_us &&
+            !is_result(stale->copies, stale->plan, name) && !is_waived(stale, name) &&
+            !other_results_have(&others, name) && would_be_copied(stale->plan, name))
+            add_entry(stale, name);
+    }
+    if (stream)
+        closedir(stream);
+    other_results_fini(&others);
+}
+
+static void search_listing(struct stale_files *stale, const char *listing)
+{
+    uint64_t *stamp = entry_make(&stale->listings, path_key(listing), sizeof(*stamp));
+    struct stat status;
+    if (stat(listing, &status) < 0 || file_ctime_ns(&status) / NS_PER_US < stale->run_us ||
+        *stamp == file_stamp(&status) || inventory_is_bare(&stale->copies->inventory))
+        return;
+    *stamp = file_stamp(&status);
+    find_new_entries(stale, listing);
+}
+
+/* Returns an entry of the |listing| that was there at |start_us|, but not sent; or nullptr. */
+static const char *find_missed_entry(struct stale_files *stale, const struct stale_job *job,
+                                     const char *listing, uint64_t start_us)
+{
+    struct stat status;
+    search_listing(stale, listing);
+    WORDS_EACH(name, &stale->entries)
+        if (map_get_flags(&stale->places, path_key(name)) > job->edited_count &&
+            lists(listing, name) && lstat(name, &status) == 0 &&
+            file_ctime_ns(&status) / NS_PER_US < start_us)
+            return name;
+    return nullptr;
+}
+
+/* ---- between jobs ---- */
+
 size_t stale_look(struct stale_files *stale)
 {
     struct stat status;
-    WORDS_EACH(name, &stale->watched)
-        if (!map_get_flags(&stale->places, path_key(name)) && is_edited(stale, name, &status))
+    WORDS_EACH(name, &stale->watched) {
+        if (is_listing(name))
+            search_listing(stale, name);
+        else if (!map_get_flags(&stale->places, path_key(name)) && is_edited(stale, name, &status))
             add_edited(stale, name);
+    }
     return stale->places.count;
 }
 
@@ -92,6 +193,13 @@ static bool has_missed_change(const struct used_file *file, const struct stat *s
            file_ctime_ns(&above) / NS_PER_US < start_us;
 }
 
+/* Jobs in the user's directory see a change at once, and a host that joins later is sent it. */
+static bool is_new_version_in_use(const struct stale_files *stale, const struct stale_job *job,
+                                  const struct stat *status)
+{
+    return job->has_jobs_here || (status->st_mode && file_written_us(status) < stale->last_host_us);
+}
+
 static bool is_program(const struct plan *plan, const char *name)
 {
     char real[PATH_BYTES], program[PATH_BYTES];
@@ -102,7 +210,8 @@ static bool is_program(const struct plan *plan, const char *name)
 static void watch_file(struct stale_files *stale, const struct stale_job *job, const char *name)
 {
     const uint64_t key = path_key(name);
-    if (stale->known.count < WATCHED_MAX && map_get(&stale->copies->index, key) &&
+    if (stale->known.count < WATCHED_MAX &&
+        (is_listing(name) || map_get(&stale->copies->index, key)) &&
         !words_have(&job->binding->values, name) && set_add(&stale->known, key) &&
         !is_program(stale->plan, name))
         words_add(&stale->watched, name);
@@ -113,23 +222,32 @@ static bool is_stale_in_copy(struct stale_files *stale, const struct stale_job *
 {
     const unsigned place = map_get_flags(&stale->places, path_key(file->name));
     struct stat status;
-    watch_file(stale, job, file->name);
     if ((place > 0 && place <= job->edited_count) || !is_edited(stale, file->name, &status) ||
-        !has_missed_change(file, &status, start_us) ||
-        (!job->has_jobs_here && stale->places.count == 0 && is_program(stale->plan, file->name)))
+        !has_missed_change(file, &status, start_us) || is_program(stale->plan, file->name))
         return false;
     add_edited(stale, file->name);
     return true;
 }
 
+/* Returns the name of the file whose change the job has missed by this use, or nullptr. */
+static const char *find_missed(struct stale_files *stale, const struct stale_job *job,
+                               const struct used_file *file, uint64_t start_us)
+{
+    watch_file(stale, job, file->name);
+    if (is_listing(file->name))
+        return find_missed_entry(stale, job, file->name, start_us);
+    return is_stale_in_copy(stale, job, file, start_us) ? file->name : nullptr;
+}
+
 /* A file of --basefile is sent only once. */
-static bool is_stale_basefile(const struct stale_files *stale, const struct used_file *file,
-                              uint64_t start_us)
+static bool is_stale_basefile(const struct stale_files *stale, const struct stale_job *job,
+                              const struct used_file *file, uint64_t start_us)
 {
     struct stat status;
     if (stale->plan->basefiles.length == 0 || stat(file->name, &status) < 0 ||
         !S_ISREG(status.st_mode) || file_written_us(&status) < stale->run_us ||
-        placement_has_file(&status) || !has_missed_change(file, &status, start_us))
+        !is_new_version_in_use(stale, job, &status) || placement_has_file(&status) ||
+        is_waived(stale, file->name) || !has_missed_change(file, &status, start_us))
         return false;
     WORDS_EACH(path, &stale->plan->basefiles)
         if (path_lies_in(file->name, str_has_prefix(path, "./") ? path + strlen("./") : path))
@@ -137,31 +255,27 @@ static bool is_stale_basefile(const struct stale_files *stale, const struct used
     return false;
 }
 
-static bool is_stale_program(const struct stale_files *stale, const char *path, uint64_t start_us)
+static bool is_stale_program(const struct stale_files *stale, const struct stale_job *job,
+                             const char *path, uint64_t start_us)
 {
     struct stat status;
-    if (stat(path, &status) < 0 || file_written_us(&status) < stale->run_us ||
-        file_written_us(&status) >= start_us)
-        return false;
-    WORDS_EACH(name, &stale->copies->edited) {
-        struct stat edited;
-        if (stat(name, &edited) == 0 && inode_key(&edited) == inode_key(&status))
-            return false;
-    }
-    return true;
+    return stat(path, &status) == 0 && file_written_us(&status) >= stale->run_us &&
+           file_written_us(&status) < start_us && is_new_version_in_use(stale, job, &status) &&
+           !is_waived(stale, path);
 }
 
-/* Returns a program that the daemons have brought, and that the user has replaced; or nullptr. One
- * that the copy has too is a file like any other. */
-static const char *find_stale_program(const struct stale_files *stale, const struct site *site,
+/* Returns a further program of the command that the daemons have brought, and that the user has
+ * replaced; or nullptr. One that the copy has too is a file like any other. */
+static const char *find_stale_program(const struct stale_files *stale, const struct stale_job *job,
                                       uint64_t start_us)
 {
+    const struct site *site = job->site;
     const struct plan *plan = stale->plan;
-    struct named_code code = {.path = plan->program_path};
-    for (size_t i = 0; i == 0 || named_code_at(&plan->named_code, i - 1, &code); i++)
-        if (site->descriptions[i].length > 0 &&
+    struct named_code code;
+    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
+        if (site->descriptions[1 + i].length > 0 &&
             !(site->has_copy && path_lies_in(code.path, plan->folders.text)) &&
-            is_stale_program(stale, code.path, start_us))
+            is_stale_program(stale, job, code.path, start_us))
             return code.path;
     return nullptr;
 }
@@ -175,16 +289,17 @@ enum staleness stale_judge_sent(struct stale_files *stale, const struct stale_jo
     for (struct used_file file; used_files_next(&files, &file);) {
         if (file.is_changed)
             continue;
-        if (job->site->has_copy && is_stale_in_copy(stale, job, &file, start_us)) {
-            path_format(name, "%s", file.name);
+        const char *missed = job->site->has_copy ? find_missed(stale, job, &file, start_us)
+                                                 : nullptr;
+        if (missed) {
+            path_format(name, "%s", missed);
             staleness = STALE_ONCE;
-        } else if (job->has_jobs_here && is_stale_basefile(stale, &file, start_us)) {
+        } else if (is_stale_basefile(stale, job, &file, start_us)) {
             path_format(name, "%s", file.name);
             return STALE_FOR_GOOD;
         }
     }
-    const char *program = job->has_jobs_here ? find_stale_program(stale, job->site, start_us)
-                                             : nullptr;
+    const char *program = find_stale_program(stale, job, start_us);
     if (!program)
         return staleness;
     path_format(name, "%s", program);
@@ -202,7 +317,8 @@ enum staleness stale_judge_in_place(const struct stale_files *stale, struct used
         const uint64_t key = path_key(file.name);
         if (!map_get_flags(opened, key) || map_get_flags(&copies->written, key) ||
             !inventory_find(&copies->inventory, &copies->index, file.name, &entry) ||
-            entry.kind != INVENTORY_FILE || has_seen(&file, entry.size_bytes, entry.mtime_ns))
+            is_waived(stale, file.name) || entry.kind != INVENTORY_FILE ||
+            has_seen(&file, entry.size_bytes, entry.mtime_ns))
             continue;
         path_format(name, "%s", file.name);
         return STALE_FOR_GOOD;
@@ -215,18 +331,19 @@ void stale_fini(struct stale_files *stale)
     strbuf_fini(&stale->watched);
     map_fini(&stale->known);
     map_fini(&stale->rewritten);
+    map_free_values(&stale->listings);
+    map_fini(&stale->passed);
+    strbuf_fini(&stale->entries);
     map_fini(&stale->places);
 }
 
 /* ---- new files ---- */
 
-/* `mv` and `cp -p` bring a file with its old time of modification. The user's shell may be writing
- * the run's output to a new file. */
+/* `mv` and `cp -p` bring a file with its old time of modification. */
 static bool has_come_since(const char *name, uint64_t time_us)
 {
     struct stat status;
-    return lstat(name, &status) == 0 && file_ctime_ns(&status) / NS_PER_US >= time_us &&
-           !(S_ISREG(status.st_mode) && open_file_is_written(name));
+    return lstat(name, &status) == 0 && file_ctime_ns(&status) / NS_PER_US >= time_us;
 }
 
 bool stale_has_new_files(const struct renewal *copies, const struct plan *plan, uint64_t run_us)
@@ -235,13 +352,12 @@ bool stale_has_new_files(const struct renewal *copies, const struct plan *plan, 
     bool has_any = false;
     snapshot_list_part(plan, "", &now);
     INVENTORY_EACH(entry, &now) {
-        const uint64_t key = path_key(entry.name);
-        if (entry.kind == INVENTORY_FOLDER || map_get(&copies->index, key) ||
-            map_get_flags(&copies->written, key) || placement_has_name(entry.name) ||
-            strstr(entry.name, FAILED_ENDING) || plan_is_log(plan, entry.name) ||
-            inventory_is_outside(&copies->inventory, &copies->index, entry.name))
-            continue;
-        has_any = has_any || has_come_since(entry.name, run_us);
+        has_any = entry.kind != INVENTORY_FOLDER &&
+                  !map_get(&copies->index, path_key(entry.name)) &&
+                  !inventory_is_outside(&copies->inventory, &copies->index, entry.name) &&
+                  has_come_since(entry.name, run_us) && !is_result(copies, plan, entry.name);
+        if (has_any)
+            break;
     }
     strbuf_fini(&now);
     return has_any;

@@ -4,10 +4,11 @@
  * file has changed in the user's directory.
  *
  * An attached run behaves as on one computer: a job sees the changes that were made before it
- * started. So a file that has changed since the copies were made, and that jobs use, is sent with
- * every later job (run/files/renewal.h). A file that no job uses is never looked at. As long as all
- * jobs run in copies, the program alone may change without effect, so that the user can prepare her
- * next run.
+ * started. So a file that jobs use, and that has changed since the copies were made, is sent with
+ * every later job (run/files/renewal.h). So is a file that has come to a directory which jobs list,
+ * unless it is a result. Any other file is never looked at. The program in the first word is an
+ * exception: all hosts keep its first build (run/worker/job_program.h), so that the user can
+ * prepare her next run.
  *
  * A detached run keeps the directory as it was sent. There it is a job in the directory itself that
  * may use the wrong version.
@@ -23,9 +24,13 @@ struct stale_files {
     const struct plan *plan;
     struct renewal *copies;
     uint64_t run_us;       /* the start of the run, since 1970 */
-    struct strbuf watched; /* word list: the files that are compared before each job */
+    uint64_t last_host_us; /* when the latest host got its first job; the caller keeps it current */
+    struct strbuf watched; /* word list: the files and listings that are compared before each job */
     struct map known;      /* path_key() of these */
     struct map rewritten;  /* file_stamp() of the files that have only got a new time */
+    struct map listings;   /* path_key() of a listing -> the file_stamp() of its last search */
+    struct map passed;     /* path_key() of the new entries of these that have been judged */
+    struct strbuf entries; /* word list: those of |copies->edited| that a listing has found */
     struct map places;     /* path_key() -> 1 + the place of a name in |copies->edited| */
 };
 

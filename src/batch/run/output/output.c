@@ -35,6 +35,7 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
     const size_t lines_bytes = is_live ? printer_lines(&output->printer, bytes, length) : 0;
     if (lines_bytes > 0)
         printer_stream(&output->printer, job, (int)stream, &kept->unprinted, bytes, lines_bytes);
+    job->is_printed |= lines_bytes > 0;
     kept->total_bytes += length;
     if (kept->has_gap)
         return;
@@ -83,7 +84,35 @@ void output_store_files(struct output *output, struct job *job, enum attempt_fat
     tell_conflicts(output, &conflicts);
 }
 
-void output_commit(struct output *output, struct job *job)
+static void print_job(struct output *output, struct job *job, const char *shown)
+{
+    const struct options *options = output->options;
+    if (options->is_json)
+        printer_event(&output->printer, job, shown);
+    for (int stream = 0; stream < STREAM_FILES && !options->is_json; stream++) {
+        struct job_stream *kept = &job->streams[stream];
+        if (options->is_live || !options->results)
+            printer_stream(&output->printer, job, stream,
+                           options->is_live ? &kept->unprinted : &kept->spool, "", 0);
+    }
+}
+
+/* Nothing says that the job is done, so --resume runs it again. Its output is therefore kept out of
+ * a file that --resume continues. */
+static void commit_unfinished(struct output *output, struct job *job)
+{
+    struct strbuf shown = {0};
+    template_show(&output->options->template, &job->binding, &shown);
+    display_command(output->display, job, true);
+    output_store_files(output, job, FATE_INTERRUPTED, output->error);
+    if (!output->options->log || output->log.output_fd != STDOUT_FILENO)
+        print_job(output, job, shown.text);
+    display_failure(output->display, job, shown.text);
+    output->has_unlogged_success = true;
+    strbuf_fini(&shown);
+}
+
+static void commit_finished(struct output *output, struct job *job)
 {
     const struct options *options = output->options;
     const bool has_failed = !result_is_success(&job->result);
@@ -99,19 +128,20 @@ void output_commit(struct output *output, struct job *job)
         results_store(options, &output->spools, job, &output->committer.syncs, output->error);
     if (output->table.printer)
         results_table_add(&output->table, job, command.text);
-    if (options->is_json)
-        printer_event(&output->printer, job, shown.text);
-    for (int stream = 0; stream < STREAM_FILES && !options->is_json; stream++) {
-        struct job_stream *kept = &job->streams[stream];
-        if (options->is_live || !options->results)
-            printer_stream(&output->printer, job, stream,
-                           options->is_live ? &kept->unprinted : &kept->spool, "", 0);
-    }
+    print_job(output, job, shown.text);
     if (output->error->length == 0 && resume_log(&output->resume, job, command.text) == 0 &&
         committer_add(&output->committer) == 0 && has_failed)
         display_failure(output->display, job, shown.text);
     strbuf_fini(&command);
     strbuf_fini(&shown);
+}
+
+void output_commit(struct output *output, struct job *job)
+{
+    if (job->has_bad_verdict)
+        commit_unfinished(output, job);
+    else
+        commit_finished(output, job);
 }
 
 void output_discard(struct output *output, struct job *job)

@@ -27,6 +27,16 @@ struct job_stream {
     bool has_gap;     /* |spool| lacks a part */
 };
 
+/* What run/controller/verdicts.h knows of an attempt. */
+struct judged_attempt {
+    size_t edited_count;    /* as in struct stale_job */
+    struct strbuf outdated; /* if it has used an old file: why its result is discarded */
+    struct strbuf failure;  /* a bad verdict that leaves its host in the run */
+    bool lacks_empty_files; /* of the attempt before, although it has got the others */
+    bool is_cleared;        /* all that it has read was right */
+    bool has_changed;       /* a file of its working directory, or it may have */
+};
+
 /* All but |binding|, |block|, |kept_result| and the facts on traces is of the latest attempt. */
 struct job {
     struct binding binding;
@@ -53,6 +63,10 @@ struct job {
     bool needs_tree;      /* unless it runs in a tree of its own */
     bool is_noted;        /* the report counts its failure, which is set aside */
     bool is_announced;    /* -v has printed its command */
+    bool is_printed;      /* --line-buffer has printed some of its output */
+    bool has_marker;      /* one of its attempts has left one: struct used_file */
+    bool has_bad_verdict; /* so it has failed, but does not count as finished */
+    struct judged_attempt judged;
     struct job_stream streams[STREAM_COUNT];
 };
 

@@ -59,6 +59,12 @@ bool record_next(struct rd *batch, struct record *record)
     return true;
 }
 
+bool record_is_retained(const struct record *record)
+{
+    return record->type == RECORD_OUTPUT || record->type == RECORD_RESULT ||
+           record->type == RECORD_EVIDENCE;
+}
+
 struct strbuf record_text(const struct record *record)
 {
     struct strbuf text = {0};

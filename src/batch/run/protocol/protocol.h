@@ -55,7 +55,8 @@ enum settling {
 enum watching {
     WATCH_NOTHING,
     WATCH_DIRECTORY, /* the host shares all the user's files, but another does not */
-    WATCH_ALL
+    WATCH_ALL,
+    WATCH_LAUNCH /* the job is a console, which leaves the evidence of its tasks in a file */
 };
 
 enum record_type {
@@ -73,7 +74,7 @@ enum record_type {
     RECORD_BLOCK,   /* job; struct delivery of run/protocol/block.h */
     RECORD_CANCEL,  /* job, which is returned or ended */
     RECORD_DEMAND,  /* offers that are declined; whether jobs wait (1): run/worker/grants.h */
-    RECORD_SAFE,    /* how many OUTPUT and RESULT records are stored */
+    RECORD_SAFE,    /* how many records are stored: record_is_retained() */
     /* Worker to controller. */
     RECORD_HELLO,    /* -; struct hello */
     RECORD_READY,    /* how many jobs fit at a time */
@@ -112,7 +113,8 @@ enum record_type {
                         that the host has will do; the description */
     /* Controller to worker, before the probe. */
     RECORD_ALLOWANCE, /* -; the caller's, as text: system/allowance.h */
-    /* To a worker, before the jobs that it concerns: enum watching; run/verdict/judge.h's brief. */
+    /* To a worker, before the jobs that it concerns: enum watching; from WATCH_ALL on, the list
+     * of --per-host behind its length (4), and the brief of run/verdict/judge.h. */
     RECORD_WATCH,
     /* Worker to controller. Both come before the job's files and its result. */
     RECORD_EVIDENCE, /* job; whether it still runs (1), what run/verdict/witness.h has found */
@@ -204,6 +206,7 @@ struct setup {
     bool shares_folder;     /* the folder of the run is the controller's very own */
     bool sees_folder;       /* or it is the user's through a file server */
     bool shares_home;       /* the host's home is the user's */
+    bool has_workdir;       /* --workdir is given, in any form */
     bool makes_folder;      /* if it is missing */
     bool uses_scratch;      /* jobs run in temporary folders: run/files/scratch.h */
     bool returns_new_files; /* from there */
@@ -301,6 +304,8 @@ void record_put_written(struct strbuf *batch, enum record_type type, uint64_t nu
 void record_put_note(struct strbuf *batch, const char *format, ...) PRINTF_LIKE(2, 3);
 /* False, with |batch| unchanged, if no whole record is left. */
 bool record_next(struct rd *batch, struct record *record);
+/* True for the records that a worker keeps until a RECORD_SAFE counts them. */
+bool record_is_retained(const struct record *record);
 /* A copy of the rest of the body, which the caller frees. */
 struct strbuf record_text(const struct record *record);
 

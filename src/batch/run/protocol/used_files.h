@@ -8,14 +8,14 @@
 struct used_files {
     uint64_t age_us; /* since the job started */
     bool has_gap;    /* some may be missing */
-    bool has_marker; /* the job has looked for a file, and leaves it empty */
     struct rd rest;  /* the files that used_files_next() has yet to give */
 };
 
 struct used_file {
-    const char *name;
+    const char *name;              /* "DIRECTORY/." or "." for a listing */
     bool is_changed;               /* by the job */
-    uint64_t size_bytes, mtime_ns; /* as the job last saw it */
+    bool is_marker;                /* the job has looked for it in vain, and leaves it empty */
+    uint64_t size_bytes, mtime_ns; /* as the job found it */
 };
 
 /* Appends a file to the |list|, which can then serve as the |rest| of used_files_put(). */

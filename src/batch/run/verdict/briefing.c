@@ -71,12 +71,13 @@ static void add_tops(struct brief *brief, const char *directory)
     strbuf_fini(&names);
 }
 
-static void add_entries(struct brief *brief)
+void briefing_list_entries(struct brief *brief)
 {
     const char *directory = strbuf_text(&brief->directory);
     struct strbuf names = {0}, patterns = {0};
     char path[PATH_BYTES];
     struct stat status;
+    text_cut(&brief->entries, 0);
     ignore_read(&patterns, directory);
     brief->has_all_entries = list_names(directory, &names);
     WORDS_EACH(name, &names) {
@@ -106,5 +107,5 @@ void briefing_make(struct brief *brief, const struct judge_plan *plan)
     add_tops(brief, "");
     add_tops(brief, strbuf_text(&brief->home));
     if (plan->is_detached)
-        add_entries(brief);
+        briefing_list_entries(brief);
 }

@@ -6,5 +6,7 @@
 #include "run/verdict/facts.h"
 
 void briefing_make(struct brief *brief, const struct judge_plan *plan);
+/* Sets the |entries| of her directory. */
+void briefing_list_entries(struct brief *brief);
 
 #endif

@@ -2,6 +2,7 @@
 /* Repeats each look-up of the evidence on this computer, and compares the outcomes. */
 #include "run/verdict/judge.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/clock.h"
@@ -75,6 +76,16 @@ void judge_close(struct judge *judge)
     strbuf_fini(&judge->sites);
     map_free_values(&judge->digests);
     mem_free(judge);
+}
+
+bool judge_list_again(struct judge *judge)
+{
+    const uint64_t before = hash_bytes(HASH_BEGIN, judge->brief_bytes.text,
+                                       judge->brief_bytes.length);
+    briefing_list_entries(&judge->brief);
+    text_cut(&judge->brief_bytes, 0);
+    brief_write(&judge->brief, &judge->brief_bytes);
+    return before != hash_bytes(HASH_BEGIN, judge->brief_bytes.text, judge->brief_bytes.length);
 }
 
 const struct strbuf *judge_brief(const struct judge *judge)

@@ -53,6 +53,9 @@ struct judge *judge_open_away(struct rd brief, bool is_at_home);
 /* Accepts nullptr. */
 void judge_close(struct judge *judge);
 
+/* At home, for a detached run whose directory is sent again: brings the brief's list of that
+ * directory up to date. Returns true if it has changed. */
+bool judge_list_again(struct judge *judge);
 /* It has no secret, and may be stored. */
 const struct strbuf *judge_brief(const struct judge *judge);
 /* Adds to |findings|, and returns the verdict on this |evidence|. If both kinds are found it is

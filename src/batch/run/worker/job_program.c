@@ -549,13 +549,10 @@ static bool has_changed(const struct job_program *program)
     return program->files.length > 0 && program_files_have_changed(&found);
 }
 
-/* A job opens the file by its name, some time after our check. */
 static void warn_of_change(struct job_program *program)
 {
     char text[2 * PATH_BYTES];
-    str_format(text, sizeof(text),
-               "%s has changed; later jobs keep the run's build, but a job that was just "
-               "starting may have run the new build",
+    str_format(text, sizeof(text), "%s has changed; the remaining jobs keep the run's build",
                program->place->setup.program.text);
     warn_once(program, text);
 }

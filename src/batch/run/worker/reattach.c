@@ -28,6 +28,8 @@ void reattach_retain(struct reattach *reattach, const struct strbuf *batch)
         struct retained item = {
             .job = record.number, .bytes = (void *)start, .length = (size_t)(rest.at - start)};
         struct result result = {0};
+        if (!record_is_retained(&record))
+            continue;
         if (record.type == RECORD_OUTPUT) {
             rd_u32(&record.body);
             item.output_bytes = rd_left(&record.body);
@@ -36,7 +38,7 @@ void reattach_retain(struct reattach *reattach, const struct strbuf *batch)
             item.kind = result_is_success(&result) ? RETAINED_SUCCESS : RETAINED_FAILURE;
             strbuf_fini(&result.reason);
         } else {
-            continue;
+            item.job = 0; /* later jobs rely on it, also if its own attempt is forgotten */
         }
         need_memory(retention_add(&reattach->retention, item) == 0);
     }

@@ -54,6 +54,18 @@ static uint64_t oom_kills(uint64_t now, uint64_t age_us)
     return count;
 }
 
+static struct watched_job watched(struct slot *slot)
+{
+    return (struct watched_job){&slot->outbox->watcher, &slot->watch, slot->place,
+                                &slot->collection};
+}
+
+static void testify(struct slot *slot)
+{
+    const struct watched_job job = watched(slot);
+    job_watch_testify(&job);
+}
+
 /* ---- start ---- */
 
 static void close_end(int *fd)
@@ -105,6 +117,12 @@ static void enter_same_path(const void *context)
     _exit(EXIT_CANNOT_RUN);
 }
 
+static int spawn_watched(struct slot *slot, struct spawn_plan plan)
+{
+    job_watch_attach(&slot->watch, &plan);
+    return job_loading_spawn(slot->place, &plan, &slot->pid);
+}
+
 /* The arguments begin at words[1]; words[0] is for the shell that runs a script without #!. */
 static int execute_program(struct slot *slot, char *path, char **words)
 {
@@ -132,12 +150,12 @@ static int execute_program(struct slot *slot, char *path, char **words)
     if (!failure && job_loading_look(slot->place, &plan) && slot->collection.slot_tree)
         baseline_forget_opened(&slot->collection.slot_tree->baseline);
     if (!failure)
-        failure = job_loading_spawn(slot->place, &plan, &slot->pid);
+        failure = spawn_watched(slot, plan);
     if (failure == ENOEXEC && is_text_file(path)) {
         words[1] = path;
         plan.path = words[0];
         plan.argv = words;
-        failure = job_loading_spawn(slot->place, &plan, &slot->pid);
+        failure = spawn_watched(slot, plan);
     }
     grants_leave(grants, slot->job.slot, slot->pid);
     if (moved.length > 0)
@@ -226,6 +244,8 @@ static bool prepare_job(struct slot *slot)
     collection_begin(collection);
     remains_take(collection, &place->standby);
     job_folder_offer(&slot->folder, place, collection);
+    const struct watched_job job = watched(slot);
+    job_watch_begin(&job);
     slot->started_us = now_us(); /* restoring a large file is no part of --timeout */
     return place->problem.length == 0 && !scratch_is_damaged(&place->scratch);
 }
@@ -259,6 +279,7 @@ void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox
 {
     *slot = (struct slot){.place = place,
                           .outbox = outbox,
+                          .watch.watch = slot->watch.watch,
                           .pipes = {{-1, -1}, {-1, -1}},
                           .stdin_pipe = STDIN_PIPE_CLOSED};
     sender_init(&slot->changes);
@@ -306,6 +327,8 @@ bool slot_read(struct slot *slot, int stream)
     int *fd = &slot->pipes[stream][0];
     const ssize_t got = *fd >= 0 ? spill_read(*fd, body + sizeof(uint32_t), CHUNK_BYTES) : -1;
     if (got > 0) {
+        if (!slot->watch.has_testified)
+            testify(slot);
         send_output(slot, (uint32_t)stream, body, (size_t)got);
         slot->has_written = true;
     } else if (got == 0 || (*fd >= 0 && errno == EPIPE)) {
@@ -481,7 +504,9 @@ static void take_file_error(struct slot *slot, struct strbuf *error)
 
 static void gather_files(struct slot *slot)
 {
+    const struct watched_job job = watched(slot);
     struct strbuf error = {0};
+    slot->collection.record = job_watch_end(&job, slot->started_us);
     if (slot->collection.slot_tree && !scratch_is_damaged(&slot->place->scratch))
         folder_copy_tell_opened(&slot->place->copy, slot->collection.slot_tree,
                                 &slot->outbox->batch);
@@ -491,6 +516,7 @@ static void gather_files(struct slot *slot)
         collection_gather(&slot->collection, &error);
     if (!slot->result.is_cut) /* the worker would not hear that they are stored */
         collection_keep(&slot->collection, &slot->outbox->batch);
+    job_watch_check_returns(&job, &error);
     way_out_check_host(slot->place, &error);
     take_file_error(slot, &error);
     collection_warn(&slot->collection, result_is_success(&slot->result),
@@ -546,17 +572,19 @@ static void await_files_of_tasks(struct slot *slot)
 static void give_up_waiting(struct slot *slot, const struct job_processes *processes,
                             bool is_detached)
 {
-    static const char remedy[] =
-        "it ends with the virtual machine, and --linger TIME sets the wait for it";
     const char *name = *processes->name ? processes->name : "a process";
-    struct strbuf *batch = &slot->outbox->batch;
     drain_pipes(slot);
     if (is_detached)
-        record_put_note(batch, "a job has detached %s; %s", name, remedy);
-    else
-        record_put_note(batch,
-                        "job %" PRIu64 " has left %s running, whose further output is lost; %s",
-                        slot->job.number, name, remedy);
+        record_put_note(&slot->outbox->batch,
+                        "a job has detached %s; it ends with the virtual machine, and --linger "
+                        "TIME sets the wait for it",
+                        name);
+    else if (slot->place->setup.linger_us > 0 && result_is_success(&slot->result))
+        slot->result.exit_status =
+            text_fail(&slot->result.reason,
+                      "it has left %s running, whose further output would be lost; end the job "
+                      "with `wait`, raise --linger TIME, or pass --linger 0 for a mere helper",
+                      name);
     slot->outbox->has_given_up = true;
     conclude_job(slot);
 }
@@ -655,13 +683,19 @@ uint64_t slot_due_us(const struct slot *slot, bool is_full)
 {
     if (!slot->job.number)
         return NEVER;
-    return MIN_OF(signal_due_us(slot), is_full ? NEVER : slot->look_us);
+    const uint64_t watch_us = slot->session ? job_watch_due_us(&slot->watch) : NEVER;
+    const uint64_t step_us = is_full ? NEVER : MIN_OF(slot->look_us, watch_us);
+    return MIN_OF(signal_due_us(slot), step_us);
 }
 
 bool slot_advance(struct slot *slot, bool has_backlog)
 {
     if (signal_due_us(slot) != NEVER && signal_due_us(slot) <= now_us()) {
         time_out(slot);
+        return false;
+    }
+    if (slot->session && job_watch_due_us(&slot->watch) <= now_us()) {
+        testify(slot);
         return false;
     }
     if (slot->session)

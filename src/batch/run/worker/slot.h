@@ -4,10 +4,11 @@
  * output, returned files and the end into records.
  *
  * A job is over when its first process has ended, its output is closed and its process group is
- * empty. The rest may be a daemon, so the slot waits for it in rounds of --linger. It gives up,
- * and says so, after a round in which nothing wrote or computed, or after six.
+ * empty. The rest may be a daemon, so the slot waits for it in rounds of --linger. It gives up
+ * after a round in which nothing wrote or computed, or after six. The job then fails, since a part
+ * of its results may be missing, unless --linger is 0.
  * Processes that jobs have detached into other sessions are waited for in the same way, by the last
- * job that the worker has.
+ * job that the worker has. They are meant to outlive their job, so they fail none.
  */
 #ifndef RUN_WORKER_SLOT_H
 #define RUN_WORKER_SLOT_H
@@ -15,6 +16,7 @@
 #include "run/worker/eviction.h"
 #include "run/worker/job_folder.h"
 #include "run/worker/job_processes.h"
+#include "run/worker/job_watch.h"
 #include "run/files/collect.h"
 #include "run/worker/stdin_pipe.h"
 #include "run/worker/workplace.h"
@@ -28,6 +30,7 @@ struct outbox {
     bool sends_changes;     /* by RECORD_CHANGES */
     struct told_of_files told_of_files;
     struct eviction eviction;
+    struct watcher watcher;
 };
 
 struct slot {
@@ -52,10 +55,11 @@ struct slot {
     struct result result;
     struct collection collection;
     struct job_folder folder;
+    struct job_watch watch;
     struct sender changes; /* STREAM_CHANGES */
 };
 
-/* Makes |slot| a free slot. */
+/* Makes |slot|, which began as zeros, a free slot. */
 void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox);
 /* Takes over |job| and starts it. False if it did not, because the host has become unfit,
  * its scratch folder is damaged, or it lacks resources and |may_wait|; other failures become the

@@ -383,6 +383,7 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_TAKEN:
         worker->outbox.eviction.hands_back = true;
         break;
+    case RECORD_WATCH: watcher_take(&worker->outbox.watcher, record); break;
     case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
     case RECORD_JOB:
         add_to_backlog(worker, record);
@@ -455,6 +456,7 @@ static void take_adoption(struct worker *worker, int gateway)
     return_backlog(worker, 0);
     grants_begin_anew(&worker->place.grants);
     share_begin_anew(&worker->share);
+    watcher_forget(&worker->outbox.watcher);
     file_receiver_fini(&worker->place.scratch.receiver);
     text_cut(batch, 0);
     say_hello(worker, RECORD_ADOPTED, worker->place.grants.job_count);
@@ -729,6 +731,8 @@ static void finish_worker(struct worker *worker)
         terminate_jobs(worker);
     if (worker->busy_count == 0 && !worker->place.scratch.has_left && !worker->outbox.has_given_up)
         folder_copy_keep(&worker->place.copy);
+    SLOTS_EACH(slot, worker)
+        watch_close(&slot->watch.watch);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);
     guard_clean(worker->place.guard);

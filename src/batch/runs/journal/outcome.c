@@ -52,6 +52,23 @@ enum predecessor_state outcome_end(const struct outcome *outcome)
     return outcome->phase == PHASE_FINISHED ? PREDECESSOR_FAILED : PREDECESSOR_STOPPED;
 }
 
+/* The evidence of a launch is that of all its hosts. */
+enum rejection_kind outcome_rejection(const struct catalog *catalog, enum verdict verdict,
+                                      const struct suspect *suspect)
+{
+    if (verdict == VERDICT_BAD_READ && !catalog->was_launched)
+        return suspect->is_in_place ? REJECTS_HOST_IN_PLACE : REJECTS_HOST;
+    return verdict == VERDICT_GOOD ? REJECTS_NOTHING : REJECTS_JOB;
+}
+
+const struct rejection *outcome_first_rejection(const struct catalog *catalog)
+{
+    for (uint64_t number = 1; catalog->rejections.count > 0 && number <= catalog->count; number++)
+        if (catalog_rejection(catalog, number))
+            return catalog_rejection(catalog, number);
+    return NULL;
+}
+
 /* ---- a job ---- */
 
 static const char *text_of(struct rd bytes, struct arena *arena)

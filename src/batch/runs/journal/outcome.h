@@ -7,6 +7,7 @@
 #include "durable/locator.h"
 #include "jobs/run_report.h"
 #include "run/options/options.h"
+#include "run/verdict/judge.h"
 
 struct outcome {
     enum run_phase phase;
@@ -22,6 +23,11 @@ enum predecessor_state outcome_end(const struct outcome *outcome);
 enum run_phase outcome_phase(const struct locator *locator);
 /* True if so many jobs have failed, or succeeded, that |halt| stops the run. */
 bool outcome_reaches_halt(const struct catalog *catalog, const struct halt *halt);
+/* What a |verdict| on |suspect| does to the run. */
+enum rejection_kind outcome_rejection(const struct catalog *catalog, enum verdict verdict,
+                                      const struct suspect *suspect);
+/* The verdict against the first job that has no better result yet, or NULL. */
+const struct rejection *outcome_first_rejection(const struct catalog *catalog);
 /* The job |number| with its inputs. The caller frees the values. */
 struct binding outcome_binding(const struct catalog *catalog, uint64_t number, uint32_t slot);
 /* The job |number| with its |result|, as reports have it. Its texts are in |arena|, and may have

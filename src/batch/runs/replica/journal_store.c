@@ -13,6 +13,7 @@
 #include "runs/replica/awaiting.h"
 
 #include <pvm3.h>
+#include <string.h>
 
 enum { JOBS_A_TURN_MAX = 65536 };
 
@@ -21,6 +22,8 @@ struct journal_store {
     const struct catalog *catalog;
     struct run_status *run_status;
     struct dispatch *dispatch;
+    struct result_store *store;
+    uint64_t brief_count; /* of the catalog, when the store's judge was opened */
     struct awaiting awaiting;
     struct spool_file spools; /* for run/files/carry_over.h */
     size_t limits_length;     /* of the catalog's limits, as far as they are applied */
@@ -220,6 +223,73 @@ static bool misses_launch(const struct journal_store *run)
            !map_get(&dispatch->workers, run->launch_worker);
 }
 
+/* ---- verdicts ---- */
+
+static struct suspect suspect_of(const struct journal_store *run, const struct remote *remote,
+                                 uint64_t job)
+{
+    const struct plan *plan = run->dispatch->plan;
+    const struct site *site = &remote->site;
+    return (struct suspect){.job = job,
+                            .result_count = run->catalog->result_count,
+                            .worker = (uint32_t)remote->id,
+                            .is_in_place = plan_sees_folder(plan, site) &&
+                                           !plan_uses_scratch(plan, site) &&
+                                           !plan->options->workdir,
+                            .host = rd_init(site->name, strlen(site->name))};
+}
+
+static void keep_verdict(void *self, const struct remote *remote, uint64_t job,
+                         enum verdict verdict, const char *text)
+{
+    struct journal_store *run = self;
+    const struct suspect suspect = suspect_of(run, remote, job);
+    struct wr record = {0};
+    journal_put_verdict(
+        &record, 0,
+        &(struct journal_verdict){outcome_rejection(run->catalog, verdict, &suspect), suspect,
+                                  rd_init(text, strlen(text))});
+    primary_add(run->primary, &record);
+}
+
+static void keep_evidence(void *self, const struct remote *remote, uint64_t job, struct rd evidence)
+{
+    struct journal_store *run = self;
+    struct wr record = {0};
+    journal_put_evidence(&record,
+                         &(struct journal_evidence){suspect_of(run, remote, job), evidence});
+    primary_add(run->primary, &record);
+}
+
+static void follow_brief(struct journal_store *run)
+{
+    if (run->brief_count == run->catalog->brief_count)
+        return;
+    run->brief_count = run->catalog->brief_count;
+    judge_close(run->store->judge);
+    run->store->judge = judge_open_away(text_reader(&run->catalog->brief), false);
+    if (!run->store->judge)
+        text_fail(run->dispatch->error, "this PVM cannot check the files of the run's jobs; use "
+                                        "the release that has started it");
+}
+
+/* The verdict may be the user's computer's, or an earlier controller's. */
+static void reject_lost_hosts(struct journal_store *run)
+{
+    const struct rejections *rejections = &run->catalog->rejections;
+    if (rejections->lost_hosts.count == 0)
+        return;
+    MAP_EACH(struct remote, remote, &run->dispatch->workers) {
+        const char *name = remote->site.name;
+        const uint32_t place = rejections_find_host(rejections, rd_init(name, strlen(name)));
+        if (!place || remote->state != READY)
+            continue;
+        verdicts_adopt_loss(&run->dispatch->verdicts, remote,
+                            strbuf_text(&rejections->items[place - 1].text));
+        dispatch_reject_host(run->dispatch, remote);
+    }
+}
+
 /* ---- orders ---- */
 
 static const char *obey_order(void *self, enum pvmjobs_order order, uint64_t id)
@@ -276,7 +346,7 @@ static void cancel_jobs(struct journal_store *run)
             queue_job(run, id);
         const struct pvmjobs_status *status = pvmjobs_find(run->dispatch->queue, id);
         if (status && !((const struct job *)status->job.data)->is_given_up)
-            dispatch_cancel(run->dispatch, id, REASON_JOB_CANCELLED, CANCELLED_REASON);
+            interruption_cancel_job(run->dispatch, id, REASON_JOB_CANCELLED, CANCELLED_REASON);
     }
 }
 
@@ -353,6 +423,8 @@ static void follow_catalog(void *self, bool is_settled, bool is_readable)
     primary_act(primary);
     dispatch_renew_files(dispatch, primary->staged_edition);
     follow_limits(run);
+    follow_brief(run);
+    reject_lost_hosts(run);
     const bool awaits = awaiting_act(&run->awaiting, primary);
     ask_for_folder(run, awaits);
     update_report(run);
@@ -401,6 +473,8 @@ static void open_store(void *self, struct run_status *run_status)
     run->dispatch->folders.supplier = staged_folder_supplier(&run->primary->folder);
     str_format(run->place, sizeof(run->place), "%s:%s", primary->host, primary->store.path);
     run_status_open(run_status, primary->locator.id, count_aside, count_end);
+    for (size_t i = 0; i < run->catalog->opened.count; i++)
+        set_add(&run->dispatch->folders.opened, run->catalog->opened.entries[i].key);
     list_failures(run);
     update_report(run);
     /* The report's clock begins with the run, whose id is that time, not with this controller. */
@@ -428,34 +502,38 @@ static void put_note(void *primary, const char *text, bool is_remark)
 void journal_store_run(struct primary *primary, const struct plan *plan)
 {
     struct journal_store run = {.primary = primary, .catalog = &primary->store.catalog};
-    const struct result_store store = {.self = &run,
-                                       .spools = &run.spools,
-                                       .open = open_store,
-                                       .turn = follow_catalog,
-                                       .supply = supply_of,
-                                       .wait_for = prepare_wait,
-                                       .stop = stop_store,
-                                       .take_output = take_output,
-                                       .discard = discard_output,
-                                       .commit = commit_job,
-                                       .keep_files = keep_files,
-                                       .find_files = find_files,
-                                       .acknowledge = acknowledge_records,
-                                       .adopt = adopt_job,
-                                       .note_first_host = note_first_host,
-                                       .obey = obey_order,
-                                       .set_limits = put_limits,
-                                       .summarise = summarise_run};
+    struct result_store store = {.self = &run,
+                                 .spools = &run.spools,
+                                 .open = open_store,
+                                 .turn = follow_catalog,
+                                 .supply = supply_of,
+                                 .wait_for = prepare_wait,
+                                 .stop = stop_store,
+                                 .take_output = take_output,
+                                 .discard = discard_output,
+                                 .commit = commit_job,
+                                 .keep_files = keep_files,
+                                 .find_files = find_files,
+                                 .acknowledge = acknowledge_records,
+                                 .adopt = adopt_job,
+                                 .keep_verdict = keep_verdict,
+                                 .keep_evidence = keep_evidence,
+                                 .note_first_host = note_first_host,
+                                 .obey = obey_order,
+                                 .set_limits = put_limits,
+                                 .summarise = summarise_run};
     struct strbuf error = {0};
     struct display display;
     display_init(&display, plan->options);
     display.say = put_note;
     display.context = primary;
+    run.store = &store;
     catalog_untake_all(&primary->store.catalog);
     controller_run(plan, &store, &display, &error);
     display_flush(&display);
     display_fini(&display);
     spool_file_close(&run.spools);
+    judge_close(store.judge);
     if (error.length > 0)
         primary_put(primary, JOURNAL_STOP, REASON_OTHER, error.text);
     strbuf_fini(&error);

@@ -142,8 +142,10 @@ bool primary_read_result(const struct primary *primary, uint64_t number, struct 
     struct rd rest = offset < store->length ? text_reader(piece)
                                             : rd_init(store->pending.bytes, store->pending.length);
     rd_bytes(&rest, offset - MIN_OF(offset, store->length));
-    return journal_next(&rest, &record) == JOURNAL_WHOLE &&
-           journal_read_result(record.body, result);
+    if (journal_next(&rest, &record) != JOURNAL_WHOLE || !journal_read_result(record.body, result))
+        return false;
+    catalog_amend_result(&store->catalog, number, result);
+    return true;
 }
 
 void primary_acknowledge(const struct primary *primary, struct receipt *receipt,
@@ -473,15 +475,17 @@ int primary_descriptor(void)
     return pvm_getfds(&fds) > 0 ? fds[0] : -1;
 }
 
-static bool makes_files(const struct primary *primary)
+/* The fetcher also judges the evidence. */
+static bool needs_fetcher(const struct primary *primary)
 {
-    return spec_makes_files(primary->options, &primary->store.catalog);
+    const struct catalog *catalog = &primary->store.catalog;
+    return spec_makes_files(primary->options, catalog) || catalog->rejections.evidence_count > 0;
 }
 
 /* The fetcher starts with the first file, unless the options have announced files. */
 static uint64_t fetcher_due_us(const struct primary *primary)
 {
-    return makes_files(primary) ? primary->fetcher.due_us : NEVER;
+    return needs_fetcher(primary) ? primary->fetcher.due_us : NEVER;
 }
 
 static uint64_t packer_due_us(const struct primary *primary)
@@ -496,7 +500,7 @@ static bool is_delivered(const struct primary *primary)
     const struct catalog *catalog = &primary->store.catalog;
     return catalog_is_over(catalog) && primary->leader.replication.safe == length_of(primary) &&
            (catalog->fetched_count == catalog->result_count ||
-            (!makes_files(primary) && catalog->printed_bytes == 0));
+            (!needs_fetcher(primary) && catalog->printed_bytes == 0));
 }
 
 bool primary_is_done(const struct primary *primary)

@@ -246,6 +246,11 @@ static int render_records(struct replay *replay, struct renderer *renderer, stru
     while (renderer->error->length == 0 &&
            (step = replay_next(replay, &record, renderer->error)) < REPLAY_CAUGHT_UP) {
         const bool is_record = step == REPLAY_RECORD;
+        if (!is_record)
+            judging_submit(&renderer->judging, replay->client, renderer->error);
+        else if (record.type == JOURNAL_EVIDENCE &&
+                 judging_advance(&renderer->judging, &replay->catalog, renderer->error) < 0)
+            break;
         if (is_record && record.type == JOURNAL_SPEC)
             render_open(renderer);
         else if (is_record)
@@ -267,8 +272,11 @@ int fetch_output(struct run_client *client, const struct catalog *known, enum re
                  struct strbuf *error)
 {
     struct replay replay = {.client = client};
-    struct renderer renderer = {
-        .kind = kind, .catalog = &replay.catalog, .known = known, .error = error};
+    struct renderer renderer = {.kind = kind,
+                                .catalog = &replay.catalog,
+                                .known = known,
+                                .error = error,
+                                .judging.known = known};
     render_records(&replay, &renderer, NULL);
     render_flush(&renderer);
     render_close(&renderer);
@@ -276,10 +284,14 @@ int fetch_output(struct run_client *client, const struct catalog *known, enum re
     return text_status(error);
 }
 
-int fetch_follow(struct replay *replay, uint64_t only_job, struct strbuf *error)
+int fetch_follow(struct replay *replay, const struct catalog *known, uint64_t only_job,
+                 struct strbuf *error)
 {
-    struct renderer renderer = {
-        .kind = RENDER_LIVE, .catalog = &replay->catalog, .error = error, .only_job = only_job};
+    struct renderer renderer = {.kind = RENDER_LIVE,
+                                .catalog = &replay->catalog,
+                                .error = error,
+                                .only_job = only_job,
+                                .judging.known = known};
     while (render_records(replay, &renderer, NULL) == 0 && replay_goes_on(replay)) {
         const struct catalog_job *job = catalog_job(&replay->catalog, only_job);
         if (only_job && (!job || job->state != CATALOG_OPEN))
@@ -288,6 +300,11 @@ int fetch_follow(struct replay *replay, uint64_t only_job, struct strbuf *error)
         replay_pause(replay);
     }
     render_flush(&renderer);
+    if (renderer.has_printed_discarded)
+        text_fail(error,
+                  "some of these lines are wrong, because their jobs have read other files than "
+                  "yours; `pvm runs %s fetch` prints only the output that counts",
+                  replay->client->name);
     render_close(&renderer);
     return text_status(renderer.error);
 }
@@ -408,6 +425,7 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .catalog = &replay.catalog,
                                 .error = error,
                                 .known = known,
+                                .judging.known = known,
                                 .stored_count = cursor->count,
                                 .is_own_computer = fetch_is_at_origin(locator),
                                 .is_own_folder = is_own_folder(locator, spec, cursor->folder),
@@ -511,7 +529,7 @@ static void find_missing(struct run_client *client, const struct options *option
     struct map jobs = {0};
     manifest_find_missing(manifest_path(&client->found.locator, folder, path), known, missing,
                           dropped);
-    verify_results(client, options, known->result_count, &jobs, error);
+    verify_results(client, options, known, &jobs, error);
     for (size_t i = 0; i < jobs.count; i++) {
         const uint64_t number = jobs.entries[i].key;
         const struct catalog_job *job = catalog_job(known, number);

@@ -64,7 +64,8 @@ int fetch_output(struct run_client *client, const struct catalog *known, enum re
                  struct strbuf *error);
 /* Prints all lines until the run is over, or |only_job| unless that is 0. |replay| has its client,
  * and is the caller's to end. */
-int fetch_follow(struct replay *replay, uint64_t only_job, struct strbuf *error);
+int fetch_follow(struct replay *replay, const struct catalog *known, uint64_t only_job,
+                 struct strbuf *error);
 /* Tells the run that the user has |count| results, when the printed ones are on the disk too. */
 int fetch_confirm(struct run_client *client, uint64_t count, struct strbuf *error);
 /* The task that fetches to the run's own folder while the run goes on. */

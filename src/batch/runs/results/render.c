@@ -51,12 +51,41 @@ static bool wants_stream(const struct renderer *renderer, uint8_t stream)
 
 static void store_files(struct renderer *renderer, const struct job *job, enum attempt_fate fate);
 
+/* Returns the verdict by which the run has lost |worker| and its results, or NULL. */
+static const struct rejection *find_loss(const struct renderer *renderer, uint32_t worker)
+{
+    const struct rejections *rejections = &renderer->catalog->rejections;
+    for (size_t i = 0; i < rejections->lost_hosts.count; i++) {
+        const uint64_t key = rejections->lost_hosts.entries[i].key;
+        const struct rejection *item =
+            &rejections->items[map_get_flags(&rejections->lost_hosts, key) - 1];
+        if (item->kind == REJECTS_HOST && item->worker == worker)
+            return item;
+    }
+    return NULL;
+}
+
+/* After a verdict. What the attempts on a lost host have written so far is discarded. */
+static void drop_lost_attempts(struct renderer *renderer)
+{
+    for (size_t i = renderer->attempts.count; i-- > 0;) {
+        const uint64_t number = renderer->attempts.entries[i].key;
+        const struct assembly *assembly = renderer->attempts.entries[i].value;
+        if (!find_loss(renderer, assembly->job->worker))
+            continue;
+        renderer->has_printed_discarded |= assembly->job->is_printed;
+        assembly_free(renderer, map_remove(&renderer->attempts, number));
+    }
+}
+
 static void take_output(struct renderer *renderer, const struct journal_record *record,
                         uint64_t offset)
 {
     struct journal_output output;
     const struct assembly *earlier = map_get(&renderer->attempts, record->number);
     journal_read_output(record->body, &output);
+    if (find_loss(renderer, output.worker))
+        return;
     if (earlier && output.position == 0 &&
         renderer->catalog->result_count >= renderer->stored_count)
         store_files(renderer, earlier->job, FATE_SUPERSEDED);
@@ -65,6 +94,7 @@ static void take_output(struct renderer *renderer, const struct journal_record *
                                           : map_get(&renderer->attempts, record->number);
     if (!assembly)
         return;
+    assembly->job->worker = output.worker;
     assembly->job->position += rd_left(&output.bytes);
     if (wants_stream(renderer, output.stream))
         output_take(&renderer->output, assembly->job, output.stream, (const char *)output.bytes.at,
@@ -180,12 +210,18 @@ static void take_result(struct renderer *renderer, const struct journal_record *
     const uint64_t result_number = renderer->catalog->result_count;
     const bool is_replaced = known && catalog_has_replaced(known, record->number, result_number);
     struct journal_result result;
-    if (known && renderer->kind == RENDER_PRINT &&
-        (is_replaced || result_number > known->result_count)) {
+    if (map_get_flags(&renderer->catalog->rejections.discarded, result_number) ||
+        (known && renderer->kind == RENDER_PRINT &&
+         (is_replaced || result_number > known->result_count))) {
         assembly_free(renderer, map_remove(&renderer->attempts, record->number));
         return;
     }
     journal_read_result(record->body, &result);
+    if (result.fate != FATE_COUNTS &&
+        rejections_find_host(&renderer->catalog->rejections, result.host) &&
+        !map_get(&renderer->attempts, record->number))
+        return; /* its files are discarded */
+    catalog_amend_result(renderer->catalog, record->number, &result);
     const bool lacks_output = is_dropped(renderer, record->number, result);
     if (lacks_output && renderer->kind != RENDER_FILES)
         return;
@@ -227,6 +263,8 @@ void render_take(struct renderer *renderer, const struct journal_record *record,
         take_output(renderer, record, offset);
     else if (record->type == JOURNAL_RESULT && is_wanted)
         take_result(renderer, record);
+    else if (record->type == JOURNAL_EVIDENCE || record->type == JOURNAL_VERDICT)
+        drop_lost_attempts(renderer);
     else if (record->type == JOURNAL_NOTE && tells_notes && record->number == 1)
         remarks_add(strbuf_text(&renderer->catalog->note));
     else if (record->type == JOURNAL_NOTE && tells_notes)
@@ -309,6 +347,7 @@ void render_close(struct renderer *renderer)
         read_only_note_added(&renderer->spec.options.read_only, NEVER, &(struct strbuf){0});
     output_close(&renderer->output);
     spec_fini(&renderer->spec);
+    judging_fini(&renderer->judging);
     strbuf_fini(&renderer->manifest);
     strbuf_fini(&renderer->conflicts);
 }

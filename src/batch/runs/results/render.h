@@ -7,6 +7,7 @@
 #include "durable/catalog.h"
 #include "run/output/output.h"
 #include "runs/journal/spec.h"
+#include "runs/results/judging.h"
 
 enum render_kind {
     RENDER_FILES, /* results, returned files and the log */
@@ -29,7 +30,10 @@ struct renderer {
     void *context;
     uint64_t dropped_count; /* so many first results may lack their output */
 
-    uint64_t lacking_count; /* of the dropped results that were wanted; render_close() tells */
+    struct judging judging; /* the caller advances it before render_take() */
+
+    bool has_printed_discarded; /* lines of an attempt whose host was lost by a verdict */
+    uint64_t lacking_count;     /* of the dropped results that were wanted; render_close() tells */
     struct spec spec;
     struct display display;
     struct output output;

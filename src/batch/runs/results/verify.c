@@ -23,10 +23,11 @@ static void check_folder(const struct options *options, const struct catalog *ca
     strbuf_fini(&binding.values);
 }
 
-void verify_results(struct run_client *client, const struct options *options, uint64_t count,
-                    struct map *missing, struct strbuf *error)
+void verify_results(struct run_client *client, const struct options *options,
+                    const struct catalog *known, struct map *missing, struct strbuf *error)
 {
     struct replay replay = {.client = client, .brief_until = NEVER};
+    const uint64_t count = known->result_count;
     struct journal_record record;
     struct journal_result result;
     struct map folders = {0};
@@ -40,7 +41,8 @@ void verify_results(struct run_client *client, const struct options *options, ui
             continue;
         const bool is_due = replay.catalog.result_count <= count;
         journal_read_result(record.body, &result);
-        if (result.fate != FATE_COUNTS)
+        if (result.fate != FATE_COUNTS ||
+            map_get_flags(&known->rejections.discarded, replay.catalog.result_count))
             continue;
         if (!is_table)
             check_folder(options, &replay.catalog, record.number, &result, is_due, &folders);

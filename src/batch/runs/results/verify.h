@@ -7,10 +7,10 @@
 #include "run/options/options.h"
 #include "runs/query/replay.h"
 
-/* Looks at the first |count| results, except those that a later one replaces. Flags the jobs whose
+/* Looks at the |known| results, except those that a later one replaces. Flags the jobs whose
  * files are not there in |missing|; for a table that is too short, job 0. */
-void verify_results(struct run_client *client, const struct options *options, uint64_t count,
-                    struct map *missing, struct strbuf *error);
+void verify_results(struct run_client *client, const struct options *options,
+                    const struct catalog *known, struct map *missing, struct strbuf *error);
 
 /* Jobs that have succeeded, but have put no file into the journal. */
 struct left {

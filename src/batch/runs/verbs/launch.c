@@ -28,6 +28,7 @@
 #include "runs/query/remote_query.h"
 #include "runs/results/answer.h"
 #include "runs/results/fetch.h"
+#include "runs/results/judging.h"
 #include "runs/verbs/push.h"
 #include "settings/settings.h"
 #include "system/machine.h"
@@ -497,6 +498,7 @@ static void write_journal(char *const *argv, const struct plan *plan, struct fee
     } else if (store_open(&draft.store, path, STORE_MAKE, error) == STORE_OPEN) {
         spec_put(&spec, argv, plan);
         journal_put_written(&packing.records, JOURNAL_SPEC, locator->id, &spec);
+        judging_put_brief(&packing.records, plan);
         wr_bytes(&packing.records, records.at, rd_left(&records));
         spec_list_common_files(plan, &common);
         WORDS_EACH(file, &common)

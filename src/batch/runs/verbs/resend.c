@@ -5,6 +5,7 @@
 #include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"
 #include "runs/results/fetch.h"
+#include "runs/results/judging.h"
 #include "runs/verbs/launch.h"
 #include "runs/verbs/push.h"
 
@@ -144,7 +145,9 @@ int resend_changed(const struct resend *resend)
             stage_pack(&packing, path, false);
         if (catalog_stamp(resend->catalog, PLAN_STAGED_INVENTORY))
             pack_folder(resend, &packing);
-        stage_finish(&packing, &(struct wr){0});
+        struct wr brief = {0};
+        judging_renew_brief(&brief, resend->catalog);
+        stage_finish(&packing, &brief);
         leave_folder(resend, former);
     } else if (common.length + inputs.length > 0 || stage_has_folder(resend->catalog)) {
         fprintf(stderr,

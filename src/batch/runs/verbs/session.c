@@ -2,6 +2,8 @@
 /* Reads the state of a run for a verb. */
 #include "runs/verbs/session.h"
 
+#include "runs/verbs/launch.h"
+
 #include <inttypes.h>
 
 void session_open(struct session *session, const char *name, uint64_t id, enum restart_aim aim,
@@ -19,6 +21,7 @@ void session_open(struct session *session, const char *name, uint64_t id, enum r
 void session_close(struct session *session)
 {
     spec_fini(&session->spec);
+    judging_fini(&session->judging);
     replay_fini(&session->replay, session->error->length > 0);
     run_client_close(&session->client);
 }
@@ -43,6 +46,18 @@ int session_read_into(struct session *session, struct strbuf *error)
         session_fit(session, &(struct job_range){session->job, session->job, true}, error) < 0)
         return -1;
     return spec_read(&session->replay.catalog.spec, &session->spec, error);
+}
+
+int session_judge(struct session *session)
+{
+    struct judging *judging = &session->judging;
+    struct strbuf ignored = {0}; /* the verdict is the better message */
+    if (judging_advance(judging, &session->replay.catalog, session->error) < 0)
+        return -1;
+    if (judging->verdicts.length > 0)
+        launch_again(&session->client, false, false, &ignored);
+    strbuf_fini(&ignored);
+    return judging_submit(judging, &session->client, session->error);
 }
 
 int session_fit(const struct session *session, struct job_range *range, struct strbuf *error)

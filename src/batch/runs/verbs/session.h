@@ -7,6 +7,7 @@
 #include "jobs/job_ranges.h"
 #include "runs/journal/spec.h"
 #include "runs/query/replay.h"
+#include "runs/results/judging.h"
 #include "runs/verbs/resend.h"
 #include "runs/verbs/restart.h"
 
@@ -16,6 +17,7 @@ struct session {
     struct replay replay; /* without output */
     struct restart restart;
     struct spec spec;
+    struct judging judging;
     char **words;              /* behind the verb and its flag */
     struct strbuf added_paths; /* of add: as in struct packing */
     bool has_flag, has_renewed;
@@ -34,6 +36,9 @@ void session_close(struct session *session);
 int session_read(struct session *session);
 /* The same, for a caller that may go on after a failure, and so keeps it apart. */
 int session_read_into(struct session *session, struct strbuf *error);
+/* Judges the evidence that has been read, and gives the verdicts to the run; for a bad one it
+ * starts a controller if there is none. 0 or -1. */
+int session_judge(struct session *session);
 /* Cuts |range| to the jobs that the run has. -1 with |error| if it has none of them. */
 int session_fit(const struct session *session, struct job_range *range, struct strbuf *error);
 /* As run_client_append(). |context| is the session, as for the |take| of a packing. */

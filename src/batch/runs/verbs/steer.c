@@ -207,7 +207,7 @@ void steer_resume(struct session *session)
             text_fail(session->error, "%s", failure.text);
     }
     strbuf_fini(&failure);
-    if (session->error->length > 0 || session_read(session) < 0)
+    if (session->error->length > 0 || session_read(session) < 0 || session_judge(session) < 0)
         return;
     if (session->replay.catalog.open_count == 0)
         text_fail(session->error,
@@ -219,13 +219,29 @@ void steer_resume(struct session *session)
     give_to_all(session, JOURNAL_RESUME, "", "the jobs continue");
 }
 
+/* The jobs of a host that a verdict has taken from the run are open, and need no retry. But if that
+ * was the only host, the run stops, or is about to. */
+static void retry_rejected(struct session *session)
+{
+    struct order order = {.type = JOURNAL_RESUME, .text = ""};
+    order.count = session->replay.catalog.open_count;
+    text_addf(&order.effects, "%" PRIu64 " job%s again%c", order.count,
+              order.count == 1 ? " runs" : "s run", 0);
+    give_order(session, &order);
+    strbuf_fini(&order.effects);
+}
+
 void steer_retry(struct session *session)
 {
     struct order order = {.type = JOURNAL_RETRY, .text = ""};
-    if (session_read(session) < 0)
+    const struct catalog *catalog = &session->replay.catalog;
+    if (session_read(session) < 0 || session_judge(session) < 0)
         return;
     if (*session->words) {
         give_to_jobs(session, JOURNAL_RETRY);
+    } else if (catalog->failed_count == 0 && catalog->open_count > 0 &&
+               catalog->rejections.lost_hosts.count > 0) {
+        retry_rejected(session);
     } else if (session->replay.catalog.failed_count == 0) {
         text_fail(session->error, "no job has failed; `pvm runs %s` lists the failed jobs",
                   session->client.name);

@@ -131,7 +131,7 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     struct run_client *client = &session->client;
     char folder[PATH_BYTES] = "", last[PATH_BYTES];
     session->replay.tells_notes = true;
-    if (session_read(session) < 0)
+    if (session_read(session) < 0 || session_judge(session) < 0)
         return;
     after_update(session);
     const char *wanted = session->words[0] ? session->words[0] : own_folder(session);
@@ -157,12 +157,19 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     fetch_conflicts(&client->found.locator, folder, session->error);
 }
 
-/* Results that were dropped and have gone fail the verb, but only after it has brought the
- * others. */
+/* Results that a verdict has rejected, or that were dropped and have gone, fail the verb, but only
+ * after it has brought the others. */
 static void verb_fetch(struct session *session)
 {
     struct strbuf gone = {0};
     fetch_results(session, &gone);
+    const struct rejection *rejection = outcome_first_rejection(&session->replay.catalog);
+    if (rejection)
+        text_fail(session->error, "%s; `pvm runs %s %s", strbuf_text(&rejection->text),
+                  session->client.name,
+                  replay_goes_on(&session->replay) && rejection->kind == REJECTS_HOST
+                      ? "wait` waits until such jobs have run on another host"
+                      : "retry` repeats such jobs");
     text_fail(session->error, "%s", strbuf_text(&gone));
     strbuf_fini(&gone);
 }
@@ -197,13 +204,13 @@ static void verb_wait(struct session *session)
     const struct catalog *catalog = &session->replay.catalog;
     const char *name = session->client.name;
     session->client.is_patient = session->replay.tells_notes = true;
-    if (session_read(session) < 0)
+    if (session_read(session) < 0 || session_judge(session) < 0)
         return;
     while (replay_goes_on(&session->replay)) {
         replay_explain(&session->replay, session->error);
         after_attend(session);
         replay_pause(&session->replay);
-        if (replay_catch_up(&session->replay, session->error) < 0)
+        if (replay_catch_up(&session->replay, session->error) < 0 || session_judge(session) < 0)
             return;
     }
     if (catalog->failed_count > 0) {
@@ -219,9 +226,10 @@ static void verb_follow(struct session *session)
 {
     struct replay replay = {.client = &session->client, .catalog.keeps_results = true};
     session->client.is_patient = true;
-    if (session_read(session) == 0)
+    if (session_read(session) == 0 && session_judge(session) == 0)
         after_update(session);
-    if (session->error->length == 0 && fetch_follow(&replay, session->job, session->error) == 0) {
+    if (session->error->length == 0 &&
+        fetch_follow(&replay, &session->replay.catalog, session->job, session->error) == 0) {
         const struct catalog_job *job = catalog_job(&replay.catalog, session->job);
         /* The session goes on with the newer catalog. */
         const struct catalog brief = session->replay.catalog;

@@ -102,6 +102,77 @@ static void a_retry_replaces_a_result(void)
     wr_fini(&one);
 }
 
+static void add_result(struct catalog *catalog, uint64_t job, const char *host)
+{
+    struct wr one = {0};
+    journal_put_result(&one, job, &(struct journal_result){.host = rd_init(host, strlen(host))});
+    apply(catalog, &one);
+    wr_fini(&one);
+}
+
+/* Jobs 1 and 2 succeed on north, with evidence between them, and job 3 on |third|. */
+static void judge_north(struct catalog *catalog, enum rejection_kind kind, bool is_early,
+                        const char *third)
+{
+    const struct suspect suspect = {.job = 2, .result_count = 1, .host = rd_init("north", 5)};
+    struct wr one = {0};
+    *catalog = (struct catalog){.keeps_results = true};
+    journal_put(&one, JOURNAL_JOBS, 5, "\0\0\0\2a\0\0\0\0\2b\0\0\0\0\2c", 18);
+    apply(catalog, &one);
+    add_result(catalog, 1, "north");
+    journal_put_evidence(&one, &(struct journal_evidence){suspect, rd_init("facts", 5)});
+    apply(catalog, &one);
+    for (int turn = is_early ? 0 : 1; turn < 2; turn++) {
+        if (turn == 1) {
+            add_result(catalog, 2, "north");
+            add_result(catalog, 3, third);
+        }
+        journal_put_verdict(&one, 1, &(struct journal_verdict){kind, suspect, rd_init("why", 3)});
+        apply(catalog, &one);
+    }
+    wr_fini(&one);
+}
+
+static void a_verdict_has_one_effect_early_or_late(void)
+{
+    struct journal_result result;
+    struct catalog catalog;
+    for (int is_early = 0; is_early < 2; is_early++) {
+        judge_north(&catalog, REJECTS_HOST, is_early, "north");
+        OK(catalog.open_count == 2 && catalog.failed_count == 0 && catalog_peek(&catalog) == 2 &&
+               catalog.rejections.count == 1 && catalog.rejections.discarded.count == 2,
+           "the host's results behind the evidence are discarded");
+        catalog_fini(&catalog);
+        judge_north(&catalog, REJECTS_HOST_IN_PLACE, is_early, "north");
+        OK(catalog.open_count == 0 && catalog.failed_count == 2, "or they fail");
+        catalog_fini(&catalog);
+        judge_north(&catalog, REJECTS_JOB, is_early, "north");
+        OK(catalog.failed_count == 1 && catalog_result(&catalog, 2, &result) &&
+               result.exit_status == -1 && rd_left(&result.reason) == 3,
+           "any other verdict fails its job alone");
+        catalog_fini(&catalog);
+        judge_north(&catalog, REJECTS_NOTHING, is_early, "north");
+        OK(catalog.fresh_successes == 3 && catalog.rejections.judged_count == 1 &&
+               catalog.rejections.unjudged.length == 0,
+           "good evidence is forgotten");
+        catalog_fini(&catalog);
+    }
+}
+
+static void a_lost_host_returns_only_if_it_is_needed(void)
+{
+    struct catalog catalog;
+    struct wr one = {0};
+    for (int has_other = 0; has_other < 2; has_other++) {
+        judge_north(&catalog, REJECTS_HOST_IN_PLACE, false, has_other ? "south" : "north");
+        journal_put(&one, JOURNAL_RETRY, 0, NULL, 0);
+        apply(&catalog, &one);
+        OK(catalog.rejections.lost_hosts.count == (size_t)has_other, "after a retry");
+        catalog_fini(&catalog);
+    }
+    wr_fini(&one);
+}
+
 static void hosts_are_chosen(void)
 {
     const struct locator locator = {.origin = "lap"};
@@ -190,6 +261,8 @@ int main(void)
     TEST(no_broken_record_is_read);
     TEST(records_count_once);
     TEST(a_retry_replaces_a_result);
+    TEST(a_verdict_has_one_effect_early_or_late);
+    TEST(a_lost_host_returns_only_if_it_is_needed);
     TEST(hosts_are_chosen);
     TEST(jobs_wait_for_a_hand_over);
     TEST(a_standby_is_supervised);
