@@ -69,7 +69,11 @@ def test_the_jobs_of_a_lost_host_run_elsewhere(vm, hosts, north):
 
 
 def test_a_result_that_stays_on_the_host_fails_its_job(vm, north):
-    vm.write("job", "#!/bin/sh\necho $1 >out.$1; test $1 = 1 -o -e ~/.gates/fixed || date >~/data/t\n")
+    vm.write("job", """
+        #!/bin/sh
+        echo $1 >out.$1
+        test $1 = 1 -o -e ~/.gates/fixed || date >~/data/t
+    """)
     vm.sh(f"{DETACH} --no-local -S north ./job ::: 1 2")
     vm.sh("pvm runs r wait", status=1, err="data/t")
     vm.sh("pvm runs r fetch", status=255, err="data/t")

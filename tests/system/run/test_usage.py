@@ -136,7 +136,7 @@ def test_all_options_take_the_same_spellings_of_sizes(corner):
 
 def test_a_log_is_resumed_after_a_failure_a_new_order_and_a_cut(corner):
     ours(corner, "echo mine >m; RUN --log m echo ::: 1; cat m", "mine\n", 0, "not from a job log")
-    ours(corner, "RUN --log l ls ::: m z; >z; RUN --log l --resume ls ::: m z", "m\n", 0,
+    ours(corner, "RUN --log l ls ::: m z; >z; RUN --log l --resume ls ::: m z", "m\n", 1,
          "--resume-failed")
     ours(corner, "RUN --log l --resume-failed ls ::: m z", "z\n", 0, "")
     ours(corner, "RUN --log l --resume ls ::: z m", "", 0, "the inputs have changed")

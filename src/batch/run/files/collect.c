@@ -358,7 +358,7 @@ static uint64_t version_of(const struct collection *collection, const char *name
     return is_file ? hash_number(file_stamp(&status), file_ctime_ns(&status)) : 0;
 }
 
-/* Notes the versions of the files that |word| finds before the job, for collection_warn(). A
+/* Notes the versions of the files that |word| finds before the job, for |untouched|. A
  * pattern that all jobs share is left out, because it is meant to find other jobs' files too. */
 static void note_old(struct collection *collection, const char *word, const char *value)
 {
@@ -657,17 +657,9 @@ static bool remark_on_venv(const struct collection *collection, struct strbuf *b
     return false;
 }
 
-void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,
+void collection_warn(struct collection *collection, struct told_of_files *told,
                      struct strbuf *batch)
 {
-    if (!told->of_untouched && has_succeeded && collection->untouched.length > 0) {
-        told->of_untouched = true;
-        record_put_note(
-            batch,
-            "job %" PRIu64 " has not written %.200s, so --return takes the file that "
-            "was there before; if jobs are to make such files, remove the old ones first",
-            collection->job->number, collection->untouched.text);
-    }
     if (!told->of_dropped && collection->dropped.length > 0) {
         told->of_dropped = true;
         record_put_note(batch,

@@ -41,7 +41,7 @@ struct collection {
 
 /* Begins as zeros. */
 struct told_of_files {
-    bool of_untouched, of_dropped, of_removed, of_left, of_venv;
+    bool of_dropped, of_removed, of_left, of_venv;
 };
 
 /* The tree in which the job runs. It has no top if there is none. */
@@ -54,9 +54,8 @@ void collection_gather(struct collection *collection, struct strbuf *error);
 /* Then gives the job's results to the mirror. With |keeps_results| it also keeps them until they
  * are stored, and puts a RECORD_KEPT into |batch| if there are any. */
 void collection_keep(const struct collection *collection, struct strbuf *batch);
-/* Then puts notes into |batch| of what does not go back, and of what a job that |has_succeeded| has
- * not written; each kind once for |told|. */
-void collection_warn(struct collection *collection, bool has_succeeded, struct told_of_files *told,
+/* Then puts notes into |batch| of what does not go back, each kind once for |told|. */
+void collection_warn(struct collection *collection, struct told_of_files *told,
                      struct strbuf *batch);
 /* The files are sent, and the job has succeeded. */
 void collection_settle(struct collection *collection);

@@ -519,8 +519,7 @@ static void gather_files(struct slot *slot)
     job_watch_check_returns(&job, &error);
     way_out_check_host(slot->place, &error);
     take_file_error(slot, &error);
-    collection_warn(&slot->collection, result_is_success(&slot->result),
-                    &slot->outbox->told_of_files, &slot->outbox->batch);
+    collection_warn(&slot->collection, &slot->outbox->told_of_files, &slot->outbox->batch);
     if (!result_is_success(&slot->result) && slot->outbox->sends_changes)
         in_place_send(&slot->changes, slot->result.start_us);
     slot->result.is_traceless = result_lacks_program(&slot->result) &&
