@@ -173,6 +173,9 @@ cmd  hpcc           hpcc                field? bench?
 cmd  lmp            lammps              field? bench?
 cmd  pw.x           quantum-espresso    field?
 file /usr/share/espresso/pseudo quantum-espresso-data field?
+cmd  nwchem.openmpi nwchem-openmpi      field?
+file /usr/share/nwchem/libraries nwchem-data field?
+file /usr/lib/R/site-library/Rmpi r-cran-rmpi field?
 cmd  ncmpidump      pnetcdf-bin         field?
 lib  pnetcdf        libpnetcdf-dev      field?
 lib  hdf5-openmpi   libhdf5-openmpi-dev field?

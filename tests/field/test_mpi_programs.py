@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Debian's MPI programs in C, C++, Fortran and Python, on hosts with separate homes. Each must
+"""Debian's MPI programs in C, C++, Fortran, Python and R, on hosts with separate homes. Each must
 print the numbers that it prints under Open MPI."""
 import os
 import shutil
@@ -52,6 +52,38 @@ OBJECTS = """
         print("result", words, squares)
 """
 
+HYDROGEN_FLUORIDE = """
+    geometry
+      F 0 0 0
+      H 0 0 0.92
+    end
+    basis
+      * library 6-31g
+    end
+    task mp2
+"""
+
+POOL = """
+    import math
+    from mpi4py.futures import MPIPoolExecutor
+
+    def digits(n):
+        return len(str(math.factorial(n)))
+
+    if __name__ == "__main__":
+        with MPIPoolExecutor(3) as pool:
+            print("result", *pool.map(digits, range(30)))
+"""
+
+SLAVES = """
+    library(Rmpi)
+    mpi.spawn.Rslaves(nslaves = 3, needlog = FALSE, quiet = TRUE)
+    squares <- mpi.parSapply(1:10, function(n) n * n)
+    cat("result", squares, unlist(mpi.remote.exec(mpi.comm.rank())), "\\n")
+    mpi.close.Rslaves(dellog = FALSE)
+    mpi.quit()
+"""
+
 HPCC_INPUT = "/usr/share/doc/hpcc/examples/_hpccinf.txt"
 # The program or file that a case needs, its input, its command, and a filter for the result.
 CASES = {
@@ -60,7 +92,13 @@ CASES = {
     "espresso": ("/usr/share/espresso/pseudo/Si.pz-vbc.UPF", SILICON, "pw.x -in input",
                  "grep '^!' out"),
     "mpi4py": ("/usr/lib/python3/dist-packages/mpi4py", OBJECTS, "/usr/bin/python3 input",
-               "grep ^result out")}
+               "grep ^result out"),
+    "nwchem": ("nwchem.openmpi", HYDROGEN_FLUORIDE, "nwchem.openmpi ./input",
+               r"grep -Eo 'Total MP2 energy +-[0-9]+\.[0-9]{6}' out"),
+    "pool": ("/usr/lib/python3/dist-packages/mpi4py", POOL, "/usr/bin/python3 input",
+             "grep ^result out"),
+    "rmpi": ("/usr/lib/R/site-library/Rmpi", SLAVES, "Rscript input", "grep ^result out")}
+SPAWNING = POOL, SLAVES
 
 
 @pytest.mark.parametrize("needed, text, command, result", CASES.values(), ids=CASES)
@@ -73,7 +111,8 @@ def test_a_program_gives_the_result_of_open_mpi(vm, hosts, needed, text, command
     if command == "hpcc":  # a smaller matrix and smaller blocks
         vm.sh(f"sed -e '6s/^[0-9]*/200/' -e '8s/^[0-9]*/20/' {HPCC_INPUT} >hpccinf.txt")
     vm.env |= {"OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
-    peer = "mpirun.openmpi --allow-run-as-root --oversubscribe -n 4"
+    command = f"-n {1 if text in SPAWNING else 4} {command}"
+    peer = "mpirun.openmpi --allow-run-as-root --oversubscribe --mca mpi_yield_when_idle 1"
     expected = vm.sh(f"cp -r . ../peer && cd ../peer && {peer} {command} >out && {result}").out
     hosts.make("north")
     hosts.make("south")
