@@ -66,10 +66,15 @@ bool want_is_in_team(struct facts *facts)
            (group && str_equal(group, facts_text(facts, "team", "")));
 }
 
+bool want_is_of_mpi(struct facts *facts)
+{
+    return facts_number(facts, "context", 0) >= PACKET_WAIT_FLAG;
+}
+
 bool want_is_at_port(struct facts *facts)
 {
     const double context = facts_number(facts, "context", 0);
-    if (context < PACKET_WAIT_FLAG || facts_text(facts, "from", NULL))
+    if (!want_is_of_mpi(facts) || facts_text(facts, "from", NULL))
         return false;
     const char *call = packet_call_name(packet_wait_decode((uint32_t)context).call);
     return call && str_equal(call, "MPI_Comm_accept");

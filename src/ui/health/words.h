@@ -13,6 +13,8 @@ const char *duration_text(double seconds, char text[DURATION_BYTES]);
 void want_describe(struct facts *facts, char *text, size_t size_bytes);
 /* True if only a member of the task's team can end that wait. */
 bool want_is_in_team(struct facts *facts);
+/* True for a wait in the MPI library, which goes on when its sender has ended. */
+bool want_is_of_mpi(struct facts *facts);
 /* True for an MPI server that waits for its next client, which may take as long as it likes. */
 bool want_is_at_port(struct facts *facts);
 /* As want_describe() for any state, such as "runs code of its own". */

@@ -19,6 +19,7 @@ struct waits {
     struct strbuf list;    /* a line for each task */
     char last[WAIT_BYTES]; /* the wait of the task that was asked last */
     bool is_open;          /* a wait names no sender, so a new program could end it */
+    bool misses_rank;      /* one is for a rank that has ended, perhaps in another launch */
     struct map seen;       /* struct seen_task by tid */
 };
 
@@ -40,7 +41,7 @@ static bool has_ended(const void *owned, int tid)
 static bool waits_for_outsider(const struct owned *owned, struct facts *facts)
 {
     const int from = facts_tid(facts, "from");
-    const bool is_receive = !facts_text(facts, "call", NULL);
+    const bool is_receive = !facts_text(facts, "call", NULL) && !want_is_of_mpi(facts);
     if (!tid_is_task(from) || from == owned->console->tid)
         return false;
     if (map_get(&owned->tasks, (uint32_t)from))
@@ -99,6 +100,8 @@ static bool is_stuck(const struct owned *owned, const struct owned_task *task, d
         want_describe(&facts, waits->last, WAIT_BYTES);
         name_other_world(owned, task, facts_tid(&facts, "from"), waits->last);
         waits->is_open |= !facts_text(&facts, "from", NULL) && !want_is_in_team(&facts);
+        waits->misses_rank |= want_is_of_mpi(&facts) && facts_text(&facts, "from", NULL) &&
+                              pvm_pstat(facts_tid(&facts, "from")) != PvmOk;
     }
     return is_waiting;
 }
@@ -213,6 +216,8 @@ static const char *find_suspicion(const struct owned *owned, const struct waits 
         return "the members of a team wait for each other";
     if (owned->has_seen_end)
         return "all tasks that have not ended wait";
+    if (waits->misses_rank)
+        return "a rank of another run has ended, and all ranks wait";
     const char *barriers = inquire_quietly("gates", 0), *found = NULL;
     if (has_deadlock(waits, barriers))
         return "some tasks are in a deadlock, and all wait";
