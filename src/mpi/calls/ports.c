@@ -9,6 +9,7 @@
 #include "runtime/mailbox.h"
 #include "runtime/progress.h"
 #include "runtime/world.h"
+#include "system/clock.h"
 #include "system/rand.h"
 
 #include <errno.h>
@@ -68,7 +69,7 @@ int api_close_port(const char *name)
     return FAIL(MPI_ERR_PORT, "this process has no open port '%.100s'", name);
 }
 
-static int await_client(struct bridge *bridge, const char *name)
+static int await_client(struct bridge *bridge, const char *name, const struct info *info)
 {
     struct port port;
     TRY(find_port(name, bridge->local, &port));
@@ -78,38 +79,54 @@ static int await_client(struct bridge *bridge, const char *name)
     return MPI_SUCCESS;
 }
 
-static int await_server(struct bridge *bridge, const char *name)
+static int read_timeout(const struct info *info, struct patience *patience)
 {
+    const char *text = info_find(info, "timeout");
+    int64_t seconds = 0;
+    if (text && (str_to_i64(text, &seconds) < 0 || seconds < 0 || seconds > INT32_MAX))
+        return FAIL(MPI_ERR_INFO_VALUE, "the key timeout needs whole seconds, not '%s'", text);
+    patience->until_ms = seconds > 0 ? clock_monotonic_ms() + 1000 * seconds : 0;
+    return MPI_SUCCESS;
+}
+
+static int await_server(struct bridge *bridge, const char *name, const struct info *info)
+{
+    struct patience patience = {.mailbox = name};
     struct port port;
+    TRY(read_timeout(info, &patience));
     TRY(find_port(name, bridge->local, &port));
     const int process = processes_find(port.host.tid);
     if (process != PROCESS_UNKNOWN && process_at(process)->name.stamp == port.host.stamp &&
         group_rank_of(bridge->local->group, process) != MPI_UNDEFINED)
         return FAIL(MPI_ERR_PORT, "a member of the connecting communicator has opened the port");
-    if (!meeting_connect(&port.host, (int)port.door, name, &bridge->meeting))
-        return FAIL(MPI_ERR_PORT, "the port was closed before its process accepted this call");
+    if (!meeting_connect(&port.host, (int)port.door, &patience, &bridge->meeting))
+        return FAIL(MPI_ERR_PORT,
+                    "the port was closed, or the timeout has passed, before its process "
+                    "accepted this call");
     return MPI_SUCCESS;
 }
 
-static int join_by_port(int (*await)(struct bridge *, const char *), const char *name, int root,
+typedef int await_f(struct bridge *bridge, const char *name, const struct info *info);
+
+static int join_by_port(await_f *await, const char *name, const struct info *info, int root,
                         struct comm *comm, struct comm **result)
 {
     struct bridge bridge = {.local = comm, .leader = root};
     TRY(bridge_check(&bridge));
-    TRY(bridge_share(&bridge, bridge_leads(&bridge) ? await(&bridge, name) : MPI_SUCCESS));
+    TRY(bridge_share(&bridge, bridge_leads(&bridge) ? await(&bridge, name, info) : MPI_SUCCESS));
     return bridge_join(&bridge, result);
 }
 
 int api_comm_accept(const char *name, struct info *info, int root, struct comm *comm,
                     struct comm **result)
 {
-    return join_by_port(await_client, name, root, comm, result);
+    return join_by_port(await_client, name, info, root, comm, result);
 }
 
 int api_comm_connect(const char *name, struct info *info, int root, struct comm *comm,
                      struct comm **result)
 {
-    return join_by_port(await_server, name, root, comm, result);
+    return join_by_port(await_server, name, info, root, comm, result);
 }
 
 /* ---- sockets ---- */
@@ -148,8 +165,8 @@ static int join_by_socket(int fd, const char *own, struct comm **result)
                              FAIL(MPI_ERR_PORT, "the other end of the socket is not in this "
                                                 "virtual machine; " SAME_MACHINE));
     if (strcmp(own, other) < 0)
-        return join_by_port(await_client, own, 0, &comm_self, result);
-    return join_by_port(await_server, other, 0, &comm_self, result);
+        return join_by_port(await_client, own, nullptr, 0, &comm_self, result);
+    return join_by_port(await_server, other, nullptr, 0, &comm_self, result);
 }
 
 int api_comm_join(int fd, struct comm **result)

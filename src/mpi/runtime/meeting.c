@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A door is an odd tag. A knock has the even tag of all later messages, the first of which is the
- * host's empty answer. Two processes may knock at each other's doors at once, so that tag also
- * tells which of them has chosen it. */
+/* A door is an odd tag. A knock has the even tag of all later messages. The host answers with an
+ * empty one, and the guest then says whether it is still there; one that gives up says so at once.
+ * Two processes may knock at each other's doors, so the tag also tells which has chosen it. */
 #include "runtime/meeting.h"
 
 #include "runtime/aside.h"
@@ -9,6 +9,7 @@
 #include "runtime/mailbox.h"
 #include "runtime/progress.h"
 #include "runtime/world.h"
+#include "system/clock.h"
 
 #include <pvm3.h>
 
@@ -59,31 +60,30 @@ static bool is_running(int process)
 
 struct meeting meeting_accept(int door)
 {
-    struct transfer knock;
-    int tag = 0;
     world.is_alone = false;
-    do {
+    for (;;) {
+        struct transfer knock;
+        int tag = 0;
+        bool is_there = false;
         post_receive(&knock, meeting_with(MATCH_ANY, door).from, &tag, sizeof(tag));
         progress_finish(&knock);
-    } while (door != DOOR_FOR_PARENT && !is_running(knock.entry.envelope.process));
-    const struct meeting meeting = meeting_with(knock.entry.envelope.process, tag);
-    send_bytes(meeting.to, "", 0);
-    return meeting;
-}
-
-/* A host cannot close its port between its answer and the end of the meeting. */
-static void await_answer(struct transfer *answer, const char *mailbox)
-{
-    for (unsigned turn = 1; !answer->is_done; turn++) {
-        char byte;
-        if (turn % TURNS_PER_LOOK == 0 && !mailbox_get(mailbox, &byte, 1))
-            message_cancel_receive(answer);
-        progress_doze(turn);
+        const struct meeting meeting = meeting_with(knock.entry.envelope.process, tag);
+        if (door == DOOR_FOR_PARENT || is_running(meeting.to.process))
+            meeting_trade(&meeting, "", 0, &is_there, sizeof(is_there));
+        if (is_there)
+            return meeting;
     }
 }
 
+static bool is_exhausted(const struct patience *patience, unsigned turn)
+{
+    char byte;
+    return (patience->until_ms && clock_monotonic_ms() > patience->until_ms) ||
+           (turn % TURNS_PER_LOOK == 0 && !mailbox_get(patience->mailbox, &byte, 1));
+}
+
 /* The poll takes the last packets of an earlier process with the host's tid. */
-bool meeting_connect(const struct process_name *host, int door, const char *mailbox,
+bool meeting_connect(const struct process_name *host, int door, const struct patience *patience,
                      struct meeting *meeting)
 {
     struct transfer answer;
@@ -95,10 +95,15 @@ bool meeting_connect(const struct process_name *host, int door, const char *mail
     post_receive(&answer, meeting->from, &nothing, 0);
     messages_greet(process);
     send_bytes(meeting_with(process, door).to, &tag, sizeof(tag));
-    if (mailbox)
-        await_answer(&answer, mailbox);
+    for (unsigned turn = 1; patience && !answer.is_done; turn++) {
+        progress_doze(turn);
+        if (is_exhausted(patience, turn))
+            message_cancel_receive(&answer);
+    }
     progress_finish(&answer);
-    return !answer.is_cancelled;
+    const bool is_there = !answer.is_cancelled;
+    send_bytes(meeting->to, &is_there, sizeof(is_there));
+    return is_there;
 }
 
 bool meeting_trade(const struct meeting *meeting, const void *own, size_t own_bytes, void *other,

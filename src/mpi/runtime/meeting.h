@@ -16,11 +16,17 @@ struct meeting {
 
 /* Returns a door that this process has not used yet. */
 int meeting_new_door(void);
-/* Waits for a knock of a process that still runs. */
+/* Waits for the knock of a process that has neither ended nor given up. */
 struct meeting meeting_accept(int door);
-/* Knocks, and waits until |host| accepts. Unless |mailbox| is NULL, it gives up and returns false
- * when runtime/mailbox.h no longer has that entry. */
-bool meeting_connect(const struct process_name *host, int door, const char *mailbox,
+/* When a guest gives up. */
+struct patience {
+    const char *mailbox; /* as soon as runtime/mailbox.h no longer has this entry */
+    int64_t until_ms;    /* by clock_monotonic_ms(); 0 = never */
+};
+
+/* Knocks, and waits until |host| accepts. Returns false if it has given up, which it does only with
+ * a |patience|. */
+bool meeting_connect(const struct process_name *host, int door, const struct patience *patience,
                      struct meeting *meeting);
 /* Sends |own|, and receives |other|. Returns false if that message has another length. */
 bool meeting_trade(const struct meeting *meeting, const void *own, size_t own_bytes, void *other,

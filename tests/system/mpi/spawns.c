@@ -187,6 +187,8 @@ static void fail(void)
         MPI_Abort(MPI_COMM_WORLD, 5);
     if (is_culprit && strcmp(words[2], "exit") == 0)
         exit(3);
+    if (parent != MPI_COMM_NULL && strcmp(words[2], "leave") == 0)
+        return;
     MPI_Recv(NULL, 0, MPI_INT, parent == MPI_COMM_NULL, 4, link, MPI_STATUS_IGNORE);
 }
 
@@ -300,6 +302,24 @@ static void mistakes(void)
     MPI_Barrier(MPI_COMM_WORLD);
 }
 
+/* The server passes over the call that has given up. */
+static void impatient(void)
+{
+    char port[MPI_MAX_PORT_NAME];
+    MPI_Comm link;
+    MPI_Info info;
+    MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN);
+    MPI_Info_create(&info);
+    MPI_Info_set(info, "timeout", "1");
+    MPI_Open_port(MPI_INFO_NULL, port);
+    MPI_Bcast(port, sizeof(port), MPI_CHAR, 0, MPI_COMM_WORLD);
+    if (rank == 1)
+        EXPECT(MPI_Comm_connect(port, info, 0, MPI_COMM_SELF, &link) == MPI_ERR_PORT);
+    MPI_Barrier(MPI_COMM_WORLD);
+    (rank == 0 ? MPI_Comm_accept : MPI_Comm_connect)(port, MPI_INFO_NULL, 0, MPI_COMM_SELF, &link);
+    greet(link, rank, 1 - rank);
+}
+
 /* join: standard input is the socket. */
 static void join(void)
 {
@@ -313,10 +333,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"where", where},     {"multiple", multiple}, {"merged", merged},
-                 {"parting", parting}, {"threads", threads},   {"fail", fail},
-                 {"stale", stale},     {"server", server},     {"client", client},
-                 {"cousins", cousins}, {"mistakes", mistakes}, {"join", join}};
+    } cases[] = {{"where", where},        {"multiple", multiple}, {"merged", merged},
+                 {"parting", parting},    {"threads", threads},   {"fail", fail},
+                 {"stale", stale},        {"server", server},     {"client", client},
+                 {"cousins", cousins},    {"mistakes", mistakes}, {"join", join},
+                 {"impatient", impatient}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);

@@ -178,8 +178,12 @@ def test_a_deadlock_between_worlds_is_ended(user):
                      done.err)
 
 
+def test_a_wait_for_a_world_that_has_finished_is_ended(user):
+    user.sh("pvm mpirun -n 1 ./spawns fail leave", status=1, err="have not ended wait for ever")
+
+
 def test_mistakes_with_ports_and_names(user):
-    user.sh("pvm mpirun -n 2 ./spawns mistakes")
+    user.sh("pvm mpirun -n 2 ./spawns mistakes && pvm mpirun -n 2 ./spawns impatient")
 
 
 def test_two_launches_meet_at_a_port_but_share_no_names_by_chance(user):

@@ -17,7 +17,8 @@ foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'co
        suite: 'unit', protocol: 'tap')
 endforeach
 mpirun_sources = []
-foreach name : ['command_line', 'host_entries', 'map_policy', 'parameters', 'mapping']
+foreach name : ['command_line', 'host_entries', 'map_policy', 'parameters', 'mapping',
+                'spawn_request']
   mpirun_sources += console_src / 'mpirun' / name + '.c'
 endforeach
 test('console/mpirun',

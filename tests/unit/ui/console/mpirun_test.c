@@ -6,6 +6,7 @@
 #include "console/mpirun/command_line.h"
 #include "console/mpirun/mapping.h"
 #include "console/mpirun/parameters.h"
+#include "console/mpirun/spawn_request.h"
 
 #include "tap.h"
 
@@ -226,6 +227,66 @@ static void refused_parameters(void)
            *variable);
 }
 
+/* Places the programs of |text|, in which bars end the words, on a, b and d. These have 4, 2 and 2
+ * slots, and a rank runs on d. Returns the computer of each rank, or the error. */
+static const char *spawn(const char *text, bool forbids_oversubscription)
+{
+    static struct strbuf result;
+    uint32_t slots[] = {4, 2, 0, 2}, busy[] = {0, 0, 0, 1};
+    const struct spawn_room room = {computers, ARRAY_LEN(computers), slots, busy,
+                                    forbids_oversubscription};
+    struct spawn_request request = {0};
+    struct strbuf words = {0}, error = {0};
+    text_cut(&result, 0);
+    text_addf(&words, "D/|Cp|%s|", text);
+    ARRAY_EACH(byte, words.text, words.length)
+        *byte = *byte == '|' ? (char)0 : *byte;
+    spawn_request_read(&request, &words, &error);
+    for (size_t i = 0; i < request.count && error.length == 0; i++) {
+        struct mapping mapping = {0};
+        find_computers(&request.programs[i].hosts);
+        spawn_place(&mapping, &request.programs[i], &room, &error);
+        ARRAY_EACH(computer, mapping.computers, mapping.size)
+            text_addf(&result, "%s", computers[*computer].name);
+        mem_free(mapping.computers);
+    }
+    if (error.length > 0)
+        text_cut(&result, 0);
+    text_append(&result, &error);
+    spawn_request_fini(&request);
+    strbuf_fini(&words);
+    strbuf_fini(&error);
+    return strbuf_text(&result);
+}
+
+static void spawns(void)
+{
+    static const char *const cases[][2] = {{"N3", "daa"},
+                                           {"N2|Cq|N5", "daaaabb"},
+                                           {"N11", "ddaaaaaabbb"},
+                                           {"N7|Cq|N1|Cq|N1|Cq|N1", "daaaabbaab"},
+                                           {"N3|Kmap_by|Vnode", "dab"},
+                                           {"N3|Kpernode|Vtrue", "dab"},
+                                           {"N3|Kpernode|Vfalse|Kcolour|Vred", "daa"},
+                                           {"N3|Khost|Vb", "bbb"},
+                                           {"N3|Khost|Va,b,b", "abb"},
+                                           {"N3|Khostfile|Vb slots=2\r\n\r\na\r\n", "bba"},
+                                           {"N6|Ksoft|V2:10:3, 1", "daaaa"},
+                                           {"N6|Ksoft|V10:-4:-3", "daaa"}};
+    static const char *const refused[][2] = {{"N0", "maxprocs"},
+                                             {"N2|Ksoft|V3:9", "the key soft"},
+                                             {"N2|Ksoft|V1:2:0", "the key soft"},
+                                             {"N2|Kenv|VA=1\nB", "the key env"},
+                                             {"N2|Kappnum|Vfirst", "the key appnum"},
+                                             {"N2|Kfile|Vjob", "the key file is not supported"}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++)
+        OK(str_equal(spawn(cases[i][0], false), cases[i][1]), cases[i][1]);
+    for (size_t i = 0; i < ARRAY_LEN(refused); i++)
+        OK(str_has_prefix(spawn(refused[i][0], false), refused[i][1]), refused[i][1]);
+    OK(str_equal(spawn("N20|Ksoft|V1:20", true), "daaaabb"), "soft takes the free slots");
+    OK(strstr(spawn("N8", true), "no free slot") != NULL, "one more is refused");
+}
+
 static void add_pieces(struct rng *rng, const char *const *pieces, size_t count,
                        struct strbuf *text)
 {
@@ -243,6 +304,9 @@ static void any_text_gets_ranks_or_an_error(void)
                                         ":", "'", "#",  "*",  ",", "max_",  "/"};
     static const char *const confs[] = {"mapby", "plm", "-x", "--mca", " ",    "=", "\n", "\r",
                                         "#",     "^",   ",",  "~/",    "ppr:", "2", ":",  "node"};
+    static const char *const keys[] = {"|Ksoft|V", "|Khost|V", "|Kenv|V", "|Kppr|V", "|Cq|N", "|N2",
+                                       "|",        "a",        "2",       "-",       ":",     ",",
+                                       "=",        "\n",       " ",       "node"};
     struct strbuf line = {0}, file = {0};
     struct rng rng;
     bool is_answered = true;
@@ -253,6 +317,8 @@ static void any_text_gets_ranks_or_an_error(void)
         is_answered &= *place(line.text, "a\n") && *place("p", file.text);
         add_pieces(&rng, confs, ARRAY_LEN(confs), &file);
         is_answered &= *place_with("p", "a\n", file.text, NULL) != '\0';
+        add_pieces(&rng, keys, ARRAY_LEN(keys), &line);
+        is_answered &= *spawn(line.text, i % 2 == 0) != '\0';
     }
     OK(is_answered, "each has an answer");
     strbuf_fini(&line);
@@ -268,6 +334,7 @@ int main(void)
     TEST(obeyed_parameters);
     TEST(order_of_parameters);
     TEST(refused_parameters);
+    TEST(spawns);
     TEST(any_text_gets_ranks_or_an_error);
     return tap_done();
 }
