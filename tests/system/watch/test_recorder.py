@@ -142,12 +142,14 @@ def test_names_are_real_inside_and_as_spelled_outside(bench, uses, kind):
     record = bench.run(uses(kind), *f"""
         read:now/a unlink:now symlink:other,now read:now/a read:.//sub/../sub/b read:../up
         read:{top}/data/k read:{top}/alias/sub/c read:out stat:{top}/no/such stat:/usr/nothing
-        read:/etc/passwd read:/proc/self/stat stat:/nothing chdir:sub read:d stat:..""".split())
+        read:/etc/passwd read:/proc/self/stat stat:/nothing glob:~/disk/*
+        chdir:sub read:d stat:..""".split())
     assert {name for name in record if "read" in record[name] and "executed" not in record[name]
             } == {"sub/a", "other/a", "sub/b", "sub/c", "sub/d", f"{top}/up", f"{top}/data/k",
                   f"{top}/disk/far"}
     assert {name for name in record if "missed" in record[name]} == {f"{top}/no/such", "/nothing"}
-    check(record, {"now": "link looked", "out": "link looked", ".": "directory looked"})
+    check(record, {"now": "link looked", "out": "link looked", ".": "directory looked",
+                   f"{top}/disk/.": "listed"})
 
 
 @pytest.mark.parametrize("kind", ["dynamic", "static"])

@@ -3,6 +3,7 @@
  * follows a comma. "exec" starts the remaining arguments. The tests build it in several ways. */
 #include <dirent.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -74,6 +75,9 @@ static void use_name(const char *word, char *path)
         DIR *listing = opendir(path);
         if (listing && readdir(listing))
             closedir(listing);
+    } else if (is(word, "glob")) {
+        static glob_t found;
+        glob(path, GLOB_TILDE, nullptr, &found);
     } else if (is(word, "mkdir")) {
         mkdir(path, 0755);
     } else if (is(word, "chmod")) {

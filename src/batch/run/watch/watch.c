@@ -184,7 +184,7 @@ int watch_empty(struct watch *watch, const char *directory, const char *seen)
         return 0;
     const struct watch_plan plan = {
         directory, seen, nullptr, record->site, record->site_count, !record->wants_hook};
-    if (record->capacity_bytes <= KEPT_BYTES_MAX && access(watch->path, F_OK) == 0 &&
+    if (record->capacity_bytes <= KEPT_BYTES_MAX && record->gap == OPEN_GAP_NONE &&
         open_record_empty(record)) {
         set_directory(record, directory, seen);
         return 0;

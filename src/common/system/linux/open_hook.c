@@ -15,7 +15,12 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { EXCHANGES = 2 /* RENAME_EXCHANGE */, FTW_CHANGES_DIRECTORY = 4, FTS_KEEPS_DIRECTORY = 4 };
+enum {
+    EXCHANGES = 2 /* RENAME_EXCHANGE */,
+    FTW_CHANGES_DIRECTORY = 4,
+    FTS_KEEPS_DIRECTORY = 4,
+    GLOB_EXPANDS_HOME = 1 << 12 | 1 << 14
+};
 
 #define HERE(path) {AT_FDCWD, path}
 #define NO_SOURCE {AT_FDCWD, nullptr}
@@ -347,19 +352,28 @@ static void note_walk(const char *path, bool changes_directory)
         library_distrust_directory();
 }
 
-static void note_pattern(const char *pattern)
+/* Notes the listings that glob() makes. */
+static void note_pattern(const char *pattern, int flags)
 {
-    char directory[PATH_MAX] = ".";
-    const char *wildcard = pattern ? strpbrk(pattern, "*?[{") : nullptr;
-    if (!wildcard || wildcard - pattern >= PATH_MAX) {
-        note_listing(CALL_LOOK, AT_FDCWD, pattern);
+    char path[PATH_MAX];
+    const struct open_record *record = library_view()->record;
+    if (!record || !pattern || strlen(record->home) + strlen(pattern) + 2 > sizeof(path))
+        return;
+    const bool is_in_home = flags & GLOB_EXPANDS_HOME && strncmp(pattern, "~/", 2) == 0;
+    const size_t home_length = is_in_home ? strlen(record->home) : 0;
+    memcpy(path, record->home, home_length);
+    pattern += is_in_home ? 1 : 0;
+    memcpy(path + home_length, pattern, strlen(pattern) + 1);
+    char *end = strpbrk(path + home_length, "*?[{");
+    if (!end) {
+        note_listing(CALL_LOOK, AT_FDCWD, path);
         return;
     }
-    size_t length = (size_t)(wildcard - pattern);
-    while (length > 0 && pattern[length - 1] != '/')
-        length--;
-    memcpy(directory, pattern, length);
-    note_listing(strchr(wildcard, '/') ? CALL_WALK : CALL_LIST, AT_FDCWD, directory);
+    const enum call_kind kind = strchr(end, '/') ? CALL_WALK : CALL_LIST;
+    while (end > path && end[-1] != '/')
+        end--;
+    memcpy(end, ".", sizeof("."));
+    note_listing(kind, AT_FDCWD, path);
 }
 
 /* The C library's own calls of opendir() bypass the hook. */
@@ -381,10 +395,10 @@ static void note_pattern(const char *pattern)
                          (note_walk(path, (flags & FTW_CHANGES_DIRECTORY) != 0),                   \
                           NEXT_VERSION(nftw##size, is_old)(path, visit, fd_max, flags)),           \
                          const char *path, void *visit, int fd_max, int flags)                     \
-    VERSIONED_HOOK(                                                                                \
-        int, glob##size, "GLIBC_2.27",                                                             \
-        (note_pattern(pattern), NEXT_VERSION(glob##size, is_old)(pattern, flags, on_error, to)),   \
-        const char *pattern, int flags, void *on_error, void *to)                                  \
+    VERSIONED_HOOK(int, glob##size, "GLIBC_2.27",                                                  \
+                   (note_pattern(pattern, flags),                                                  \
+                    NEXT_VERSION(glob##size, is_old)(pattern, flags, on_error, to)),               \
+                   const char *pattern, int flags, void *on_error, void *to)                       \
     HOOK(void *, fts##size##_open, char *const *paths, int flags, void *order)                     \
     {                                                                                              \
         for (char *const *path = paths; *path; path++)                                             \

@@ -26,7 +26,8 @@ static bool lies_in(const char *path, const char *directory)
 
 static bool is_users(const struct open_record *record, const char *path)
 {
-    return lies_in(path, record->directory) || lies_in(path, record->seen) ||
+    return (*record->directory && lies_in(path, record->directory)) ||
+           (*record->seen && lies_in(path, record->seen)) ||
            (*record->home && lies_in(path, record->home));
 }
 
@@ -358,7 +359,8 @@ static uint32_t find_below(struct view *view, char path[PATH_MAX], size_t length
     memmove(path + prefix_length, path + length, end - length);
     memcpy(path, view_name(view, prefix), prefix_length);
     path[name_length] = '\0';
-    if (find_compiled_modules(path) || is_of_system(view->record, path, wishes))
+    if (find_compiled_modules(path) || is_of_system(view->record, path, wishes) ||
+        strcmp(path, view->path) == 0)
         return 0;
     if (*path == '/' &&
         (strcmp(path, view->record->directory) == 0 || strcmp(path, view->record->seen) == 0))

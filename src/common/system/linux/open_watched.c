@@ -253,15 +253,6 @@ void watched_end(struct view *view)
 
 /* ---- calls ---- */
 
-/* Python cannot be asked from here. Its imports list the directories of its module path. */
-static bool is_python(pid_t thread)
-{
-    char program[PATH_MAX];
-    read_program(thread, program);
-    const char *slash = strrchr(program, '/');
-    return slash && strncmp(slash, "/python", strlen("/python")) == 0;
-}
-
 static void note_call(struct view *view, pid_t thread, struct call *call)
 {
     char path[PATH_MAX], source[PATH_MAX];
@@ -276,8 +267,6 @@ static void note_call(struct view *view, pid_t thread, struct call *call)
         program_examine(view, call->at, true);
         return;
     }
-    if (call->kind == CALL_LIST && is_python(thread))
-        call->kind = CALL_SEARCH;
     notes_foresee(view, call);
     if (call->kind == CALL_OPEN)
         note_opened(view, thread, call->id, call->flags);
