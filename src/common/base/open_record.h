@@ -110,7 +110,7 @@ enum open_mark {
 
 /* Flags are only ever added. "First" means before we changed its name or contents. */
 enum open_flag {
-    /* What the name was at its first use. */
+    /* The name at its first use. */
     OPEN_EXISTED = 1 << 0,
     OPEN_WAS_DIRECTORY = 1 << 1,
     OPEN_WAS_LINK = 1 << 2,    /* a symbolic one */

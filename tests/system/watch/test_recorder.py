@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the recorder (system/open_hook.h) notes of real programs, and that they do not notice it."""
+"""The recorder (system/open_hook.h) notes the files of real programs, which do not notice it."""
 import os
 import pathlib
 import platform
@@ -185,6 +185,7 @@ def test_imports_are_no_listings_and_compiled_modules_count_as_read(bench):
 @pytest.mark.parametrize("line", [
     "env -i cat in", "LD_PRELOAD= cat in", "unset PVMFOLDEROPENS PVMFOLDERTURN; cat in",
     "LD_PRELOAD=libm.so.6 cat in", "ulimit -v 20000; cat in", "env -i {static} read:in",
+    "env -i $(seq -f V%g=1 2000) cat in", "{static} $(seq -f x%g: 2000) read:in",
     "{dynamic} spawn {static} read:in", "{static} exec {dynamic} read:in",
     "awk 'BEGIN { system(\"cat '\\''in'\\''\") }'", "echo e cat in | env -i sed -f - /etc/passwd",
     "printf '#!{static} read:in\\n' >script; chmod +x script; ./script; true"])

@@ -54,9 +54,8 @@ static void use_contents(const char *word, const char *path)
     } else if (is(word, "setlk")) {
         fcntl(fd = open(path, O_WRONLY), F_SETLK, &(struct flock){.l_type = F_WRLCK});
     } else if (is(word, "stream")) {
-        static FILE *kept;
-        kept = fopen(path, "a");
-        fputs("x", kept);
+        if (freopen(path, "a", stdout))
+            fputs("x", stdout);
     }
     close(fd);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* A record is a file, since the programs must find it by a name, also in another namespace. */
 #include "run/watch/watch.h"
 
 #include "base/environment.h"

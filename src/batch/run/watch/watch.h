@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The life of a record of base/open_record.h, at every door. A worker keeps one for each slot, and
- * empties it between jobs. The service or an agent keeps one for the tasks of its computer, whose
- * entries join it by its key. */
+/* The life of a record of base/open_record.h. A worker keeps one for each slot, and empties it
+ * between jobs. The service or an agent keeps one for the tasks of its computer, whose entries join
+ * it by its key. */
 #ifndef RUN_WATCH_WATCH_H
 #define RUN_WATCH_WATCH_H
 
@@ -35,9 +35,9 @@ bool watch_is_supported(void);
 
 /* Returns 0, EEXIST if another process on this computer has made the record of that key, or another
  * errno value if no temporary directory has room for it. */
-[[nodiscard]] int watch_open(struct watch *watch, const struct watch_plan *plan);
+int watch_open(struct watch *watch, const struct watch_plan *plan);
 /* For another process than the maker. Returns false if there is no record with that key. */
-[[nodiscard]] bool watch_join(struct watch *watch, const char *key);
+bool watch_join(struct watch *watch, const char *key);
 /* The maker also removes the file. Programs that still run go on undisturbed. */
 void watch_close(struct watch *watch);
 
@@ -53,9 +53,9 @@ void watch_attach(struct watch *watch, struct spawn_plan *plan);
 const struct open_record *watch_read(struct watch *watch);
 
 /* Begins the next job, which works in |directory| and sees it at |seen|, as in struct watch_plan.
- * What is left of earlier jobs runs on unrecorded. Returns 0, or an errno value as watch_open()
+ * Processes of earlier jobs run on unrecorded. Returns 0, or an errno value as watch_open()
  * does; |watch| is then closed. */
-[[nodiscard]] int watch_empty(struct watch *watch, const char *directory, const char *seen);
+int watch_empty(struct watch *watch, const char *directory, const char *seen);
 
 /* Appends the cause of |gap| as a clause, such as "./sim is a setuid program, which cannot be
  * watched". |gap| may be any number, and |program| may be "". */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The numbers of i386 are written out, since no header has them beside the native ones. */
 #include "system/linux/open_calls.h"
 
 #include <fcntl.h>
@@ -77,8 +78,8 @@ const struct system_call *calls_find(long number, bool is_i386)
 bool calls_decode(const struct system_call *known, const unsigned long arguments[CALL_ARGUMENTS],
                   struct call *call, const uint64_t **how)
 {
-    *call = (struct call){
-        .kind = known->kind, {AT_FDCWD, nullptr}, {AT_FDCWD, nullptr}, known->flags};
+    *call = call_at(known->kind, AT_FDCWD, nullptr, known->flags);
+    call->source.directory = AT_FDCWD;
     *how = nullptr;
     for (size_t i = 0; known->arguments[i]; i++) {
         const int number = (int)arguments[i];

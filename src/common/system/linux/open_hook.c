@@ -22,20 +22,28 @@ enum {
     GLOB_EXPANDS_HOME = 1 << 12 | 1 << 14
 };
 
-#define HERE(path) {AT_FDCWD, path}
-#define NO_SOURCE {AT_FDCWD, nullptr}
-
-/* |has_failed| is a test of the |result| of |real|. The rest describes the call. */
-#define NOTED_IF(has_failed, real, ...)                                                            \
+/* |has_failed| is a test of the |result| of |real|. */
+#define NOTED_IF(has_failed, real, described)                                                      \
     (__extension__({                                                                               \
         struct view *view = library_view();                                                        \
-        struct call call = {.kind = __VA_ARGS__};                                                  \
+        struct call call = (described);                                                            \
         notes_before(view, &call);                                                                 \
         auto const result = (real);                                                                \
         notes_after(view, &call, (has_failed) ? errno : 0);                                        \
         result;                                                                                    \
     }))
-#define NOTED(real, ...) NOTED_IF(result < 0, real, __VA_ARGS__)
+#define NOTED(real, described) NOTED_IF(result < 0, real, described)
+
+static struct call call_here(enum call_kind kind, const char *path)
+{
+    return call_at(kind, AT_FDCWD, path, 0);
+}
+
+static struct call call_between(enum call_kind kind, int old_directory, const char *old,
+                                int directory, const char *path)
+{
+    return (struct call){.kind = kind, .at = {directory, path}, .source = {old_directory, old}};
+}
 
 static int flags_for(int at_flags)
 {
@@ -57,7 +65,7 @@ long hook_syscall(long number, ...) AS("syscall");
 
 static struct call before_open(int directory, const char *path, int flags)
 {
-    struct call call = {.kind = CALL_OPEN, {directory, path}, NO_SOURCE, flags};
+    struct call call = call_at(CALL_OPEN, directory, path, flags);
     notes_before(library_view(), &call);
     return call;
 }
@@ -116,7 +124,7 @@ static FILE *after_stream(struct call *call, FILE *stream)
 static struct call note_temporary(enum call_kind kind, const char *path, int flags)
 {
     struct view *view = library_view();
-    struct call call = {.kind = kind, HERE(path), NO_SOURCE, flags};
+    struct call call = call_at(kind, AT_FDCWD, path, flags);
     const int saved_errno = errno;
     if (view_enter(view)) {
         call.id = names_find(view, call.at, NAME_IS_MISSING);
@@ -128,7 +136,7 @@ static struct call note_temporary(enum call_kind kind, const char *path, int fla
 
 static int after_temporary(const char *path, int fd)
 {
-    struct call call = {.kind = CALL_OPEN, HERE(path), NO_SOURCE, O_RDWR | O_CREAT | O_EXCL};
+    struct call call = call_at(CALL_OPEN, AT_FDCWD, path, O_RDWR | O_CREAT | O_EXCL);
     if (fd >= 0)
         call = note_temporary(CALL_OPEN, path, call.flags);
     return after_open(&call, fd);
@@ -208,7 +216,7 @@ HOOK(FILE *, fdopen, int fd, const char *mode)
 #define LOOK_HOOK(type, name, directory, open_flags, arguments, ...)                               \
     HOOK(type, name, __VA_ARGS__)                                                                  \
     {                                                                                              \
-        return NOTED(NEXT(name) arguments, CALL_LOOK, {directory, path}, NO_SOURCE, open_flags);   \
+        return NOTED(NEXT(name) arguments, call_at(CALL_LOOK, directory, path, open_flags));       \
     }
 
 /* Programs that were built before glibc 2.33 call the names with an x. */
@@ -240,23 +248,23 @@ LOOK_HOOK(ssize_t, __readlink_chk, AT_FDCWD, O_NOFOLLOW, (path, to, size, room),
 
 HOOK(int, statx, int at, const char *path, int flags, unsigned mask, void *to)
 {
-    return NOTED(NEXT_OR_SYSTEM(statx, at, path, flags, mask, to), CALL_LOOK, {at, path}, NO_SOURCE,
-                 flags_for(flags));
+    return NOTED(NEXT_OR_SYSTEM(statx, at, path, flags, mask, to),
+                 call_at(CALL_LOOK, at, path, flags_for(flags)));
 }
 
 EARLY_VERSIONED_HOOK(char *, realpath, "GLIBC_2.3",
-                     NOTED_IF(!result, NEXT_VERSION(realpath, is_old)(path, to), CALL_LOOK,
-                              HERE(path)),
+                     NOTED_IF(!result, NEXT_VERSION(realpath, is_old)(path, to),
+                              call_here(CALL_LOOK, path)),
                      const char *path, char *to)
 
 HOOK(char *, __realpath_chk, const char *path, char *to, size_t room)
 {
-    return NOTED_IF(!result, NEXT(__realpath_chk)(path, to, room), CALL_LOOK, HERE(path));
+    return NOTED_IF(!result, NEXT(__realpath_chk)(path, to, room), call_here(CALL_LOOK, path));
 }
 
 HOOK(char *, canonicalize_file_name, const char *path)
 {
-    return NOTED_IF(!result, NEXT(canonicalize_file_name)(path), CALL_LOOK, HERE(path));
+    return NOTED_IF(!result, NEXT(canonicalize_file_name)(path), call_here(CALL_LOOK, path));
 }
 
 static int after_move(int status)
@@ -267,7 +275,7 @@ static int after_move(int status)
 
 HOOK(int, chdir, const char *path)
 {
-    notes_foresee(library_view(), &(struct call){.kind = CALL_LOOK, HERE(path)});
+    notes_foresee(library_view(), &(struct call){.kind = CALL_LOOK, .at = {AT_FDCWD, path}});
     return after_move(NEXT(chdir)(path));
 }
 
@@ -323,7 +331,7 @@ static bool is_import(void)
 HOOK(void *, opendir, const char *path)
 {
     struct view *view = library_view();
-    struct call call = {.kind = CALL_LIST, HERE(path)};
+    struct call call = call_here(CALL_LIST, path);
     const int saved_errno = errno;
     if (!names_is_left_out(view, path, 0) && is_called_by_python(__builtin_return_address(0)) &&
         is_import())
@@ -336,13 +344,13 @@ HOOK(void *, opendir, const char *path)
 
 HOOK(void *, fdopendir, int fd)
 {
-    notes_after(library_view(), &(struct call){.kind = CALL_LIST, {fd, "."}}, 0);
+    notes_after(library_view(), &(struct call){.kind = CALL_LIST, .at = {fd, "."}}, 0);
     return NEXT(fdopendir)(fd);
 }
 
 static void note_listing(enum call_kind kind, int directory, const char *path)
 {
-    notes_foresee(library_view(), &(struct call){.kind = kind, {directory, path}});
+    notes_foresee(library_view(), &(struct call){.kind = kind, .at = {directory, path}});
 }
 
 static void note_walk(const char *path, bool changes_directory)
@@ -380,11 +388,12 @@ static void note_pattern(const char *pattern, int flags)
 #define LISTING_HOOKS(size)                                                                        \
     HOOK(int, scandir##size, const char *path, void *to, void *filter, void *order)                \
     {                                                                                              \
-        return NOTED(NEXT(scandir##size)(path, to, filter, order), CALL_LIST, HERE(path));         \
+        return NOTED(NEXT(scandir##size)(path, to, filter, order), call_here(CALL_LIST, path));    \
     }                                                                                              \
     HOOK(int, scandirat##size, int at, const char *path, void *to, void *filter, void *order)      \
     {                                                                                              \
-        return NOTED(NEXT(scandirat##size)(at, path, to, filter, order), CALL_LIST, {at, path});   \
+        return NOTED(NEXT(scandirat##size)(at, path, to, filter, order),                           \
+                     call_at(CALL_LIST, at, path, 0));                                             \
     }                                                                                              \
     HOOK(int, ftw##size, const char *path, void *visit, int fd_max)                                \
     {                                                                                              \
@@ -414,7 +423,7 @@ LISTING_HOOKS(64)
 #define CHANGE_HOOK(name, kind, directory, open_flags, arguments, ...)                             \
     HOOK(int, name, __VA_ARGS__)                                                                   \
     {                                                                                              \
-        return NOTED(NEXT(name) arguments, kind, {directory, path}, NO_SOURCE, open_flags);        \
+        return NOTED(NEXT(name) arguments, call_at(kind, directory, path, open_flags));            \
     }
 #define PATH_HOOK(name, kind, arguments, ...)                                                      \
     CHANGE_HOOK(name, kind, AT_FDCWD, 0, arguments, __VA_ARGS__)
@@ -450,28 +459,31 @@ CHANGE_HOOK(utimensat, CALL_CHANGE_MODE, at, flags_for(flags), (at, path, times,
 
 HOOK(int, link, const char *old, const char *path)
 {
-    return NOTED(NEXT(link)(old, path), CALL_LINK, HERE(path), HERE(old));
+    return NOTED(NEXT(link)(old, path), call_between(CALL_LINK, AT_FDCWD, old, AT_FDCWD, path));
 }
 
 HOOK(int, linkat, int old_at, const char *old, int at, const char *path, int flags)
 {
-    return NOTED(NEXT(linkat)(old_at, old, at, path, flags), CALL_LINK, {at, path}, {old_at, old});
+    return NOTED(NEXT(linkat)(old_at, old, at, path, flags),
+                 call_between(CALL_LINK, old_at, old, at, path));
 }
 
 HOOK(int, rename, const char *old, const char *path)
 {
-    return NOTED(NEXT(rename)(old, path), CALL_RENAME, HERE(path), HERE(old));
+    return NOTED(NEXT(rename)(old, path), call_between(CALL_RENAME, AT_FDCWD, old, AT_FDCWD, path));
 }
 
 HOOK(int, renameat, int old_at, const char *old, int at, const char *path)
 {
-    return NOTED(NEXT(renameat)(old_at, old, at, path), CALL_RENAME, {at, path}, {old_at, old});
+    return NOTED(NEXT(renameat)(old_at, old, at, path),
+                 call_between(CALL_RENAME, old_at, old, at, path));
 }
 
 HOOK(int, renameat2, int old_at, const char *old, int at, const char *path, unsigned flags)
 {
-    return NOTED(NEXT_OR_SYSTEM(renameat2, old_at, old, at, path, flags),
-                 flags & EXCHANGES ? CALL_EXCHANGE : CALL_RENAME, {at, path}, {old_at, old});
+    return NOTED(
+        NEXT_OR_SYSTEM(renameat2, old_at, old, at, path, flags),
+        call_between(flags & EXCHANGES ? CALL_EXCHANGE : CALL_RENAME, old_at, old, at, path));
 }
 
 /* ---- syscall(), by which Node.js and Rust reach the newer calls ---- */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The library's functions that start or end a program. All memory is on the stack, which alone is
- * given back after an exec in the child of vfork(). */
+/* The library's functions that start or end a program. */
 #undef _FORTIFY_SOURCE
 #include "system/linux/open_hook_programs.h"
 
@@ -8,11 +7,11 @@
 #include "system/linux/open_program.h"
 #include "system/linux/open_tracks.h"
 
-#include <alloca.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -39,6 +38,45 @@ static thread_local __attribute__((tls_model("initial-exec"))) struct {
     int fd;
     uint32_t id; /* of an entry whose name is the path; 0 = |fd| */
 } spawn_directory;
+
+/* Memory for words and variables. Only the stack is given back after an exec in the child of
+ * vfork(), so it serves unless they are very many. */
+struct room {
+    void *bytes;
+    size_t mapped_bytes;
+    char *on_stack[1024];
+};
+
+/* Returns false with errno. */
+static bool take_room(struct room *room, size_t size_bytes)
+{
+    room->bytes = (void *)room->on_stack;
+    room->mapped_bytes = size_bytes > sizeof(room->on_stack) ? size_bytes : 0;
+    if (room->mapped_bytes > 0)
+        room->bytes = mmap(nullptr, size_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS,
+                           -1, 0);
+    if (room->bytes == MAP_FAILED)
+        room->mapped_bytes = 0;
+    return room->bytes != MAP_FAILED;
+}
+
+/* Returns |status|. */
+static int leave_room(const struct room *room, int status)
+{
+    if (room->mapped_bytes > 0)
+        munmap(room->bytes, room->mapped_bytes);
+    return status;
+}
+
+/* Without room the program starts as it is. */
+static void prepare_start(struct view *view, enum program_way way, bool hides,
+                          struct open_start *start, struct room *room)
+{
+    if (take_room(room, program_room(view, way, start)))
+        program_prepare(view, way, hides, start, room->bytes);
+    else
+        open_record_note_gap(view->record, OPEN_GAP_NO_MEMORY, start->path);
+}
 
 /* False once the job is over. A run inside a job has its own record, and has prepared its programs
  * already. */
@@ -73,7 +111,7 @@ static enum program_way search_path(struct view *view, const struct launch *laun
 static int make_start(const struct launch *launch, const struct open_start *start)
 {
     struct view *view = library_own_view();
-    if (launch->spawn)
+    if (!launch->execute)
         return launch->spawn(launch->pid, start->path, launch->actions, launch->attributes,
                              start->argv, start->environment);
     library_end();
@@ -94,28 +132,30 @@ static int start_program(const struct launch *launch)
     const enum program_way way = searches ? search_path(view, launch, found)
                                           : program_choose(view, launch->directory, &start);
     if (way == PROGRAM_FAILS)
-        return launch->spawn ? make_start(launch, &start)
-                             : launch->execute(start.path, start.argv, start.environment);
+        return launch->execute ? launch->execute(start.path, start.argv, start.environment)
+                               : make_start(launch, &start);
     if (searches && way == PROGRAM_BY_SECCOMP)
         start.path = found;
-    void *room = alloca(program_room(view, way, &start));
-    program_prepare(view, way, true, &start, room);
+    struct room room;
+    prepare_start(view, way, true, &start, &room);
     tracks_bequeath(view);
-    return make_start(launch, &start);
+    return leave_room(&room, make_start(launch, &start));
 }
 
 /* ---- exec ---- */
 
 HOOK(int, execve, const char *path, words_t argv, words_t environment)
 {
-    return start_program(
-        &(struct launch){.start = {path, argv, environment}, .directory = AT_FDCWD, NEXT(execve)});
+    return start_program(&(struct launch){
+        .start = {path, argv, environment}, .directory = AT_FDCWD, .execute = NEXT(execve)});
 }
 
 HOOK(int, execvpe, const char *path, words_t argv, words_t environment)
 {
-    return start_program(
-        &(struct launch){.start = {path, argv, environment}, true, AT_FDCWD, NEXT(execvpe)});
+    return start_program(&(struct launch){.start = {path, argv, environment},
+                                          .searches = true,
+                                          .directory = AT_FDCWD,
+                                          .execute = NEXT(execvpe)});
 }
 
 static int execute_directly(const char *path, words_t argv, words_t environment)
@@ -126,7 +166,7 @@ static int execute_directly(const char *path, words_t argv, words_t environment)
 int programs_execute(const char *path, words_t argv, words_t environment)
 {
     return start_program(&(struct launch){
-        .start = {path, argv, environment}, .directory = AT_FDCWD, execute_directly});
+        .start = {path, argv, environment}, .directory = AT_FDCWD, .execute = execute_directly});
 }
 
 HOOK(int, execv, const char *path, words_t argv)
@@ -149,13 +189,16 @@ static int execute_list(enum list_kind kind, const char *path, char *first, va_l
     for (const char *word = first; word; word = va_arg(counted, char *))
         count++;
     va_end(counted);
-    char **argv = (char **)alloca(count * sizeof(*argv));
+    struct room room;
+    if (!take_room(&room, count * sizeof(char *)))
+        return -1;
+    char **argv = (char **)room.bytes;
     argv[0] = first;
     for (size_t i = 1; i < count; i++)
         argv[i] = va_arg(rest, char *);
-    if (kind == LIST_SEARCHED)
-        return hook_execvp(path, argv);
-    return hook_execve(path, argv, kind == LIST_PLAIN ? environ : va_arg(rest, char **));
+    words_t environment = kind == LIST_WITH_VARIABLES ? va_arg(rest, char **) : environ;
+    return leave_room(&room, kind == LIST_SEARCHED ? hook_execvp(path, argv)
+                                                   : hook_execve(path, argv, environment));
 }
 
 #define LIST_HOOK(name, kind)                                                                      \
@@ -182,12 +225,12 @@ HOOK(int, fexecve, int fd, words_t argv, words_t environment)
         return NEXT(fexecve)(fd, argv, environment);
     view_write_number(path + strlen(path), (uint32_t)fd);
     const enum program_way way = program_choose(view, AT_FDCWD, &start);
-    void *room = alloca(program_room(view, way, &start));
-    program_prepare(view, way, true, &start, room);
-    if (way != PROGRAM_BY_SECCOMP)
-        return NEXT(fexecve)(fd, argv, start.environment);
+    struct room room;
+    prepare_start(view, way, true, &start, &room);
+    if (start.path == path)
+        return leave_room(&room, NEXT(fexecve)(fd, argv, start.environment));
     view->call(SYS_fcntl, (long)fd, (long)F_SETFD, 0L);
-    return NEXT(execve)(start.path, start.argv, start.environment);
+    return leave_room(&room, NEXT(execve)(start.path, start.argv, start.environment));
 }
 
 /* glibc has had this name since 2.34. */
@@ -234,14 +277,14 @@ static int spawn_program(struct launch launch)
     return failure;
 }
 
-#define SPAWN_HOOK(name, searches)                                                                 \
+#define SPAWN_HOOK(name, does_search)                                                              \
     EARLY_VERSIONED_HOOK(int, name, "GLIBC_2.15",                                                  \
                          spawn_program((struct launch){.start = {path, argv, environment},         \
-                                                       searches,                                   \
+                                                       .searches = does_search,                    \
                                                        .spawn = NEXT_VERSION(name, is_old),        \
-                                                       pid,                                        \
-                                                       actions,                                    \
-                                                       attributes}),                               \
+                                                       .pid = pid,                                 \
+                                                       .actions = actions,                         \
+                                                       .attributes = attributes}),                 \
                          pid_t *pid, const char *path, const void *actions,                        \
                          const void *attributes, words_t argv, words_t environment)
 
@@ -260,8 +303,7 @@ HOOK(int, posix_spawn_file_actions_addopen, void *actions, int fd, const char *p
 {
     struct view *view = library_view();
     const int directory = open_spawn_directory(view, actions);
-    struct call call = {
-        .kind = CALL_OPEN, {directory < 0 ? AT_FDCWD : directory, path}, .flags = flags};
+    struct call call = call_at(CALL_OPEN, directory < 0 ? AT_FDCWD : directory, path, flags);
     notes_foresee(view, &call);
     if ((flags & O_ACCMODE) == O_RDWR)
         notes_event(view, call.id, OPEN_READS);
@@ -328,13 +370,16 @@ static void call_shell_with(struct shell_call *call, words_t variables)
     size_t length = strlen(call->command);
     for (words_t variable = variables; *variable; variable++)
         length += strlen(*variable) + 2;
-    char *command = alloca(4 * length + sizeof("export ; exec " SHELL " -c '' sh"));
-    char *end = append_plain(command, "export");
+    struct room room;
+    if (!take_room(&room, 4 * length + sizeof("export ; exec " SHELL " -c '' sh")))
+        return;
+    char *end = append_plain(room.bytes, "export");
     for (words_t variable = variables; *variable; variable++)
         end = append_quoted(append_plain(end, " "), *variable);
     end = append_quoted(append_plain(end, "; exec " SHELL " -c "), call->command);
     append_plain(end, " sh");
-    call_shell(call, command);
+    call_shell(call, room.bytes);
+    leave_room(&room, 0);
 }
 
 static void run_shell(struct shell_call *call)
@@ -355,21 +400,22 @@ static void run_shell(struct shell_call *call)
         call_shell(call, call->command);
         return;
     }
-    void *room = alloca(program_room(view, way, &start));
-    program_prepare(view, way, !program_variable(environ, OPEN_HOOK_TURN "="), &start, room);
+    struct room room;
+    prepare_start(view, way, !program_variable(environ, OPEN_HOOK_TURN "="), &start, &room);
     call_shell_with(call, start.environment);
+    leave_room(&room, 0);
 }
 
 int hook_system(const char *command)
 {
-    struct shell_call call = {.command = command};
+    struct shell_call call = {.command = command, .status = -1};
     run_shell(&call);
     return call.status;
 }
 
 void *hook_popen(const char *command, const char *mode)
 {
-    struct shell_call call = {.command = command, mode};
+    struct shell_call call = {.command = command, .mode = mode};
     run_shell(&call);
     return call.stream;
 }

@@ -233,7 +233,7 @@ static void note_libraries(void)
         const char *path = object->l_name;
         if (object->l_prev && object->l_ld != _DYNAMIC && !names_is_left_out(&view, path, 0) &&
             strchr(path, '/'))
-            notes_after(&view, &(struct call){.kind = CALL_EXECUTE, {AT_FDCWD, path}}, 0);
+            notes_after(&view, &(struct call){.kind = CALL_EXECUTE, .at = {AT_FDCWD, path}}, 0);
     }
 }
 

@@ -13,7 +13,7 @@
 
 enum { LINKS_MAX = 40, SPARE_BYTES = 4 /* for a "/." and the NUL */ };
 
-/* ---- what is left out ---- */
+/* ---- paths that are left out ---- */
 
 static bool lies_in(const char *path, const char *directory)
 {

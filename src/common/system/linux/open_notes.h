@@ -39,6 +39,11 @@ struct call {
     bool existed, moves_links;
 };
 
+static inline struct call call_at(enum call_kind kind, int directory, const char *path, int flags)
+{
+    return (struct call){.kind = kind, .at = {directory, path}, .flags = flags};
+}
+
 /* One precedes the real call, and the other gets its errno value, or 0. Afterwards |id| is that of
  * the file, or 0 if it is left out or the call has failed. An opening with O_RDWR does not count as
  * a read, since Fortran opens every file so. */

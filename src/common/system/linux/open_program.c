@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* It reads only the beginning of a file, and the names of its sections. */
 #undef _FORTIFY_SOURCE
 #include "system/linux/open_program.h"
 

@@ -266,7 +266,7 @@ void tracks_used(struct view *view, int fd, enum call_kind kind, enum open_event
 {
     const uint32_t track = track_of(fd);
     if (!track)
-        notes_by_descriptor(view, (struct call){.kind = kind, {fd, nullptr}});
+        notes_by_descriptor(view, (struct call){.kind = kind, .at = {fd, nullptr}});
     else if (kind != CALL_RESIZE ||
              !(view_entry(library_own_view(), id_of(track))->flags & OPEN_HAS_APPENDED))
         notes_event(view, id_of(track), event);

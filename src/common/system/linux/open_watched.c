@@ -253,23 +253,23 @@ void watched_end(struct view *view)
 
 /* ---- calls ---- */
 
-static void note_call(struct view *view, pid_t thread, struct call *call)
+static void note_call(struct view *view, pid_t thread, struct call call)
 {
     char path[PATH_MAX], source[PATH_MAX];
-    const bool may_be_empty = call->kind != CALL_OPEN && call->kind != CALL_LOOK;
-    if (!take_path(view, thread, &call->at, may_be_empty, path))
+    const bool may_be_empty = call.kind != CALL_OPEN && call.kind != CALL_LOOK;
+    if (!take_path(view, thread, &call.at, may_be_empty, path))
         return;
-    if (call->source.path && !take_path(view, thread, &call->source, false, source))
-        call->source.path = nullptr;
-    if (call->source.path && strncmp(source, "/proc/", strlen("/proc/")) == 0)
-        call->source.path = nullptr;
-    if (call->kind == CALL_EXECUTE) {
-        program_examine(view, call->at, true);
+    if (call.source.path && !take_path(view, thread, &call.source, false, source))
+        call.source.path = nullptr;
+    if (call.source.path && strncmp(source, "/proc/", strlen("/proc/")) == 0)
+        call.source.path = nullptr;
+    if (call.kind == CALL_EXECUTE) {
+        program_examine(view, call.at, true);
         return;
     }
-    notes_foresee(view, call);
-    if (call->kind == CALL_OPEN)
-        note_opened(view, thread, call->id, call->flags);
+    notes_foresee(view, &call);
+    if (call.kind == CALL_OPEN)
+        note_opened(view, thread, call.id, call.flags);
 }
 
 /* The type comes first in all forms of struct flock. */
@@ -280,8 +280,8 @@ static void note_record_lock(struct view *view, const struct watched_call *made)
     if (!read_memory(view, made->thread, lock, &type, sizeof(type)) || type == F_UNLCK)
         return;
     note_call(view, made->thread,
-              &(struct call){.kind = type == F_WRLCK ? CALL_LOCK_ALONE : CALL_LOCK,
-                             .at = {(int)made->arguments[0], nullptr}});
+              (struct call){.kind = type == F_WRLCK ? CALL_LOCK_ALONE : CALL_LOCK,
+                            .at = {(int)made->arguments[0], nullptr}});
 }
 
 void watched_note(struct view *view, const struct watched_call *made)
@@ -301,6 +301,6 @@ void watched_note(struct view *view, const struct watched_call *made)
     } else if (calls_decode(known, made->arguments, &call, &how)) {
         if (how && read_memory(view, made->thread, how, &flags, sizeof(flags)))
             call.flags = (int)flags;
-        note_call(view, made->thread, &call);
+        note_call(view, made->thread, call);
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the watcher (system/linux/open_watcher.h) makes of a call. It sees the call beforehand, so
- * it foresees the result. It does not see read() and write(), so a file that is opened for reading
+/* Notes a call for the watcher (system/linux/open_watcher.h), which sees it beforehand, and so
+ * foresees the result. It does not see read() and write(), so a file that is opened for reading
  * counts as read until it is closed. Nor can it tell Python's imports from other listings. */
 #ifndef SYSTEM_LINUX_OPEN_WATCHED_H
 #define SYSTEM_LINUX_OPEN_WATCHED_H
