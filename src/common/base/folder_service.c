@@ -2,6 +2,8 @@
 /* An address has its numbers, the mark, the source and the names, each before a SEPARATOR. */
 #include "base/folder_service.h"
 
+#include "base/hash.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,9 +20,9 @@ static const char *next_word(const char *word)
 void folder_address_format(const struct folder_address *address, struct strbuf *value)
 {
     const struct strbuf *names = &address->names;
-    strbuf_addf(value, "%d %" PRIu64 " %d %d %d" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR,
+    strbuf_addf(value, "%d %" PRIu64 " %d %d %d %d" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR,
                 address->tid, address->job, address->has_same_path, address->is_copy,
-                address->is_named_only, address->mark, address->source);
+                address->is_named_only, (int)address->watching, address->mark, address->source);
     for (const char *name = names->text; name < names->text + names->length; name = next_word(name))
         strbuf_addf(value, "%s" SEPARATOR, name);
 }
@@ -42,7 +44,19 @@ bool folder_address_parse(struct folder_address *address, const char *value)
     address->has_same_path = strtol(at, &at, 10) != 0;
     address->is_copy = strtol(at, &at, 10) != 0;
     address->is_named_only = strtol(at, &at, 10) != 0;
+    address->watching = (enum folder_watching)strtol(at, &at, 10);
     return *address->source == '/' && *address->names.text == '/';
+}
+
+uint64_t folder_address_key(const struct folder_address *address)
+{
+    struct folder_address lasting = *address;
+    struct strbuf value = {0};
+    lasting.watching = FOLDER_WATCHES_NONE;
+    folder_address_format(&lasting, &value);
+    const uint64_t key = hash_text(HASH_BEGIN, strbuf_text(&value));
+    strbuf_fini(&value);
+    return key;
 }
 
 void folder_address_fini(struct folder_address *address)

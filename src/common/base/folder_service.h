@@ -16,15 +16,16 @@
  *     --all-copy          hosts that see the folder get a copy too
  *     --leave-out PREFIX  files whose paths begin so are not copied
  *     --any-size          the targets of links are listed at once, however large they are
- *     --limited           a folder above the limit of `pvm run` is refused
+ *     --limited           nobody has asked for copies, so the limit of `pvm run` applies
  *     --may-be-home       the user's home is not refused
  *     --no-edits          the end gives no warning of files that have changed here
  *     --checkpoints       the folder has the files of a checkpoint; see below
  *     --calls             the tasks are Python's workers; those on other hosts are watched
- *     --tasks N           a launcher starts N tasks, which must not share files between copies
- *     --ranks N           they are MPI ranks, in at most N sites (base/open_record.h)
+ *     --tasks             they are a launcher's, and must not share files between copies
+ *     --ranks N           the same for MPI ranks, in at most N sites (base/open_record.h)
  *     --watch-early       they are watched even before a host lacks the user's files
  *     --per-host PATTERN  these files are not judged; with '*' no task is watched
+ *     --evidence FILE     with FOLDER_BRIEF: keeps what only the user's computer can judge
  *     --own-packages      Python's packages are not compared
  *     --watch             hosts report the first change of their copy, whose loss is then a failure
  *     --warned            an earlier start has printed the warning about such a change
@@ -40,7 +41,7 @@
  * of such strings, each led by an enum folder_answer, and then an empty one. The first comes
  * unasked.
  *
- *     prepare HOSTS  makes their copies now.
+ *     prepare HOSTS  makes their copies now; with --tasks it also gives the last FOLDER_VALUE
  *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
  *     changes        names what a sync would move
  *     edits          the same only for the folder itself; both imply --no-edits
@@ -109,14 +110,13 @@ enum folder_answer {
     FOLDER_VALUE = 'V',   /* of FOLDER_VARIABLE */
     FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */
     FOLDER_BARE = 'A',    /* beside it, the name of a host whose copy has only the named files */
+    FOLDER_APART = 'Y',   /* for a launcher's --named-only: a host that lacks some of her files */
+    FOLDER_WRITTEN = 'J', /* from "judge": a host whose copy has changed */
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
     FOLDER_CHANGED = 'N', /* a pair */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
     FOLDER_READ = 'R',    /* microseconds since 1970 */
-    FOLDER_STALE = 'S',   /* a message: a task has read a stale file */
-    FOLDER_DOUBT = 'D',   /* a message: it may have */
-    FOLDER_SEVERAL = 'M', /* a message: several hosts have written a file */
     FOLDER_PIECE = 'P',   /* the name of a file that lacks what another host has written to it */
     FOLDER_CLASH = 'C',   /* a pair: another computer has changed it too, before this sync */
     FOLDER_FOREIGN = 'X', /* a pair: that change is the result of a concurrent run */
@@ -124,11 +124,15 @@ enum folder_answer {
     FOLDER_OPEN = 'O'     /* a pair: a sync leaves that file alone */
 };
 
+/* Which tasks must be watched, even if their computer has no record yet. */
+enum folder_watching { FOLDER_WATCHES_NONE, FOLDER_WATCHES_COPIES, FOLDER_WATCHES_ALL };
+
 struct folder_address {
     int tid;      /* of the service; or of the worker of |job|, which starts one */
     uint64_t job; /* 0 = none */
     bool has_same_path;
     bool is_named_only;
+    enum folder_watching watching;
     bool is_copy;        /* the offered folder is a job's copy of the user's */
     const char *mark;    /* of the folder that the service offers: system/folder_mark.h */
     const char *source;  /* its real path */
@@ -139,6 +143,8 @@ struct folder_address {
 void folder_address_format(const struct folder_address *address, struct strbuf *value);
 /* False if |value| is NULL or invalid, and without memory. Free |address| in both cases. */
 bool folder_address_parse(struct folder_address *address, const char *value);
+/* The hash_text() of its value, but for |watching|, which may change. */
+uint64_t folder_address_key(const struct folder_address *address);
 void folder_address_fini(struct folder_address *address);
 /* If the absolute |path| lies in the folder of the address |value|, or in a copy of it on any host,
  * returns its rest: "" or "/a/b". Otherwise NULL. */

@@ -96,12 +96,12 @@ enum open_mark {
     OPEN_LAST_MISS,
     OPEN_LAST_LOOK,  /* also through it, if it is a symbolic link */
     OPEN_LAST_BEGIN, /* it was created, emptied or replaced */
+    OPEN_LAST_USE,   /* all use had ended then, unless it has readers or writers */
     OPEN_UNCHANGED,  /* the first change, or exclusive lock, was no earlier */
     OPEN_CHANGED,    /* and no later; unset if only watch_read() has found the change */
     OPEN_REMOVED,    /* if that was the last change */
     OPEN_LAST_CHANGE,
     OPEN_FIRST_USE, /* of any kind */
-    OPEN_LAST_USE,  /* all use had ended then, unless it has readers or writers */
     OPEN_MARKS,
     OPEN_CLOCKS = OPEN_CHANGED,
     OPEN_LAST_LISTING = OPEN_LAST_READ,

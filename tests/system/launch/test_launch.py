@@ -96,7 +96,7 @@ def test_the_second_program_of_a_script_is_told_that_it_has_no_siblings(site):
     assert outcome.err.count("start each program by a `pvm` of its own") == 2
 
 
-def test_two_runs_in_one_group_are_both_told(site):
+def test_two_runs_in_one_group_both_fail(site):
     """Also across hosts, and behind a member without an owner."""
     def member(group, count, who, *launcher):
         program = site.popen([*launcher, launched(site), "meet", group, who, count])
@@ -113,8 +113,8 @@ def test_two_runs_in_one_group_are_both_told(site):
         ends = list(map(end, members[1:]))
         for err, status in ends:  # the faster run may be over when the other one is told
             assert re.fullmatch(r'.*group "g" .* (another `pvm`|a `pvm` that has ended).*'
-                                r'PVM_VMID\n', err)
-            assert status == 0
+                                r'PVM_VMID.*\n', err)
+            assert status == 1
         assert any("another `pvm`" in err for err, _ in ends)
     members = [member("by-hand", 2, -1), member("by-hand", 2, 1, *two)]
     assert list(map(end, members)) == [("", 0)] * 2
@@ -160,15 +160,17 @@ def test_the_tasks_of_a_killed_pvm_are_named_also_if_their_group_is_frozen(pair)
     pair.sh(re.search("`(pvm kill .*)`", failed.err)[1])
 
 
-def test_a_server_that_a_run_has_left_on_purpose_may_be_met(pair):
+def test_a_server_that_a_run_has_left_may_be_met_only_by_hand(pair):
     pair.sh(f"pvm -np 1 {launched(pair)} leave meet service -1 2")
-    pair.sh(f"pvm -np 1 {launched(pair)} meet service 0 2", err="a `pvm` that has ended")
+    assert pair.sh(f"{launched(pair)} meet service 0 2").err == ""
+    pair.sh(f"pvm -np 1 {launched(pair)} leave meet other -1 2")
+    pair.sh(f"pvm -np 1 {launched(pair)} meet other 0 2", status=1, err="a `pvm` that has ended")
 
 
 @pytest.mark.full
 @pytest.mark.faults
 @pytest.mark.parametrize("is_lost", [False, True])
-def test_old_tasks_fail_a_run_if_the_host_of_their_pvm_was_lost_but_not_deleted(vm, is_lost):
+def test_old_tasks_fail_a_run_if_the_host_of_their_pvm_was_lost_or_deleted(vm, is_lost):
     vm.start().add("local")
     host = vm.host_names()[1]
     there = f"PVMSOCK={vm.host_folder(host)}/sock pvm -np 1"
@@ -178,7 +180,8 @@ def test_old_tasks_fail_a_run_if_the_host_of_their_pvm_was_lost_but_not_deleted(
     else:
         vm.sh(f"{there} {launched(vm)} leave meet g -1 2 && pvm delete {host}")
     wait_until(lambda: host not in vm.host_names(), "the host has gone")
-    vm.sh(f"pvm -np 1 {launched(vm)} meet g 0 2", status=int(is_lost), err='group "g"', limit_s=60)
+    vm.sh(f"pvm -np 1 {launched(vm)} meet g 0 2", status=1, limit_s=60,
+          err="was killed or lost" if is_lost else "that has ended")
 
 
 def test_the_first_task_runs_on_the_host_of_pvm(pair):
@@ -201,15 +204,11 @@ def test_workers_start_in_the_folder_and_with_the_process_of_the_script(site):
         assert (outcome.out, outcome.err) == ("%s 0017\n" % folder * 2, errors)
 
 
-def test_no_worker_is_taken_from_the_home_and_a_missing_folder_is_told_once(vm):
+def test_no_worker_is_taken_from_the_home(vm):
     write(vm.home / "solver", "#!/bin/sh\necho stale\n")
     folder = probing.new_folder(vm)
     outcome = pvm(vm, "-np", 1, launched(vm), "master", "plain", "./solver", cwd=folder)
     assert (outcome.status, outcome.out) == (1, "") and "%s/solver" % folder in outcome.err
-    outcome = pvm(vm, "-np", 1, "sh", "-c", 'rmdir "$PWD"; exec "$@"', "sh", launched(vm),
-                  "master", "plain", "/bin/true", cwd=folder)
-    assert outcome.err.count("host %s has no directory %s, so its tasks read and write relative "
-                             "paths in /" % (os.uname()[1], folder)) == 1
 
 
 def test_a_task_may_be_a_script_that_calls_pvm(site):
@@ -485,9 +484,15 @@ def test_a_count_may_be_attached_and_doubtful_programs_get_a_warning(nodes):
         assert pvm(nodes, option, "printenv", "PVM_COUNT").out == "%d\n" % count * count
     folder = probing.new_folder(nodes)
     (folder / "true").symlink_to("/bin/echo")
-    for words, said in (("/bin/echo : -np 2 b", "only /bin/echo"), ("true", "./true is started")):
-        outcome = pvm(nodes, "-np", 1, *words.split(), cwd=folder)
-        assert outcome.status == 0 and said in outcome.err
+    outcome = pvm(nodes, "-np", 1, "true", cwd=folder)
+    assert outcome.status == 0 and "./true is started" in outcome.err
+
+
+def test_a_second_program_after_a_colon_is_refused(nodes):
+    words = "/bin/echo : -np 2 b".split()
+    outcome = pvm(nodes, "-np", 1, *words)
+    assert (outcome.status != 0, outcome.out) == (True, "") and "write -- before" in outcome.err
+    assert checked(pvm(nodes, "-np", 1, "--", *words)).out == ": -np 2 b\n"
     assert pvm(nodes, "-np", 1, "/bin/echo", ":", "-f1").err == ""
 
 

@@ -342,26 +342,6 @@ def test_a_program_that_the_job_may_make_or_only_reads_stays_that_of_the_host(us
     assert said.count("uses its own") == 1
 
 
-def test_np_names_hosts_with_a_folder_of_their_own_and_the_files_that_differ(user):
-    folder = user.new_folder()
-    (user.view(None, folder) / "input").write_text("new")
-
-    def own_folders(place, line):
-        status, _, said = user.run_in(place, line)
-        assert status == 0, said
-        return {host: rest for hosts, rest in re.findall(
-            r"([\w, ]+): tasks run in the host's own folder.*? stay there(.*?)\.(?= )", said)
-                for host in hosts.strip().split(", ")}
-
-    (user.view("south", folder) / "input").write_text("old")
-    assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)"}
-    (user.view("north", folder) / "input").write_text("new")
-    assert own_folders(folder, "pvm -np 3 true") == {"south": " (input differs)", "north": ""}
-    os.truncate(user.view(None, folder) / "input", 201 << 20)
-    told = own_folders(folder, "pvm -np 3 true input")["north"]
-    assert told.startswith(" (input differs); of this folder only the files on the command")
-
-
 def test_a_venv_does_not_travel_and_the_message_says_what_does(user):
     folder = user.new_folder()
     (user.view(None, folder) / "python").symlink_to(sys.executable)

@@ -25,9 +25,8 @@ def compilers(vm, hosts):
 
 def stale_files(errors):
     """The files of the failures, each with its reader and its writer."""
-    return {name: (reader, writer) for name, reader, writer in re.findall(
-        r"^pvm: (\S+) was (?:read|found missing) on (\S+) after it had been changed on (\S+),",
-        errors, re.M)}
+    return {name: (reader, writer) for name, writer, reader in re.findall(
+        r"^pvm: (\S+) was \w+ on (\S+), but [a-z ]+ on (\S+);", errors, re.M)}
 
 
 def test_stale_reads_fail_and_the_files_come_back(vm, compilers):
@@ -64,10 +63,15 @@ def test_the_lowest_rank_names_a_file_that_several_hosts_wrote(vm, compilers):
     assert len(list(vm.folder.glob("own.log*"))) == 3
 
 
-def test_a_listing_that_lacks_the_files_of_other_hosts_gets_one_warning(vm, compilers):
-    done = vm.sh(run("./steps 0:w:part.0 1:w:part.1 2:w:part.2 - '0:glob:part.*'"),
-                 err="warning: a directory listing on north lacked part.1, which was created")
-    assert len(done.err.splitlines()) == 1
+def test_a_rank_that_waits_for_a_file_gets_the_error(vm, compilers):
+    vm.sh(run("./steps 0:w:ready - '2:sh:until [ -e ready ]; do sleep 0.05; done'"), status=1,
+          err="ready was created on north, but found missing on south")
+    assert vm.read("ready") == "rank 0\n"
+
+
+def test_a_listing_that_lacks_the_files_of_other_hosts_fails(vm, compilers):
+    vm.sh(run("./steps 0:w:part.0 1:w:part.1 2:w:part.2 - '0:glob:part.*'"), status=1,
+          err="part.2 was created on south, but a listing of its directory on north")
 
 
 @pytest.mark.full
@@ -75,11 +79,11 @@ def test_each_way_to_list_a_directory_is_seen(vm, compilers):
     vm.sh("mkdir -p out/deep && touch out/deep/old")
     for n, listing in enumerate(["scandir:out/deep", "nftw:.", "fts:out", "glob:out/*/*",
                                  "sh:echo out/deep/*", "sh:find out"]):
-        vm.sh(run(f"./steps 2:w:out/deep/{n} - '0:{listing}' - 2:rm:out/deep/{n}"),
-              err=f"listing on north lacked out/deep/{n},")
-    vm.sh(run("./steps 2:w:draft '2:sh:mv draft out/final' - 1:scandir:out"),
-          err="lacked out/final")
-    vm.sh(run("./steps 2:rm:out/deep/old - 0:nftw:out"), err="still showed out/deep/old,")
+        vm.sh(run(f"./steps 2:w:out/deep/{n} - '0:{listing}' - 2:rm:out/deep/{n}"), status=1,
+              err=f"out/deep/{n} was created on south, but a listing")
+    vm.sh(run("./steps 2:w:draft '2:sh:mv draft out/final' - 1:scandir:out"), status=1,
+          err="out/final was created")
+    vm.sh(run("./steps 2:rm:out/deep/old - 0:nftw:out"), status=1, err="out/deep/old was removed")
 
 
 @pytest.mark.full
@@ -102,7 +106,7 @@ def test_an_import_of_python_is_no_listing(vm, compilers):
             print([open(name).read() for name in glob.glob(os.path.abspath(sys.argv[2]))])
     """)
     assert vm.sh(run("python3 job.py a")).err == ""
-    vm.sh(run("python3 job.py b 'b*'"), err="a directory listing")
+    vm.sh(run("python3 job.py b 'b*'"), status=1, err="a listing of its directory")
 
 
 @pytest.mark.full
@@ -116,49 +120,46 @@ def test_fortran_appends_by_seeking(vm, compilers):
         end
     """)
     vm.sh("gfortran put.f90 -o put && echo old >log")
-    vm.sh(run("./steps 0:empty:log - '2:sh:./put append'"), status=1, err="its old contents")
-    assert vm.sh(run("./steps 0:empty:log - '2:sh:./put rewind'")).err == ""
+    vm.sh(run("./steps 0:empty:log - '2:sh:./put append'"), status=1, err="log was emptied")
 
 
 @pytest.mark.full
-def test_what_the_user_does_never_counts(vm, compilers):
-    vm.sh("echo old | tee input notes")
-    edit = "'1:sh:env -u LD_PRELOAD sh -c \"echo edited | tee input >notes\"'"
-    done = vm.sh(run(f"./steps {edit} - 02:r:input 0:w:notes"))
-    assert "input" not in done.err and "notes has changed both here and on north" in done.err
-    assert vm.read("notes") == "edited\n"
+def test_an_edit_counts_only_if_the_ranks_get_different_versions(vm, compilers):
+    def edit_during(steps):
+        vm.sh("echo old | tee input notes; rm -f ~/begun ~/edited")
+        child = vm.begin(run("./steps '1:sh:touch ~/begun; until [ -e ~/edited ]; do sleep 0.01; "
+                             f"done' - {steps}"))
+        vm.sh("until [ -e ~/begun ]; do sleep 0.01; done; echo new | tee input notes ~/edited")
+        return child
+
+    assert vm.end(edit_during("02:r:input")).err == ""
+    vm.end(edit_during("012:r:input"), status=1, err="input was edited during the run")
+    vm.end(edit_during("0:w:notes"), status=1, err="notes has changed both here and on north")
+    assert vm.read("notes") == "new\n"
 
 
 @pytest.mark.full
-def test_an_unknown_order_is_a_warning(vm, compilers):
-    vm.sh("echo old >deck")
-    script = "exec 3>>deck; ./steps - 2:r:deck -; [ $OMPI_COMM_WORLD_RANK != 0 ] || echo new >&3"
-    vm.sh(run(f"sh -c '{script}'"), err="warning: deck was read on south either before or after")
+def test_a_rewrite_with_equal_bytes_is_no_change(vm, compilers):
+    vm.sh("echo same | tee here there")
+    assert vm.sh(run("./steps 1:same:here 0:same:there - 012:r:here 012:r:there")).err == ""
 
 
 @pytest.mark.full
-def test_opens_that_cannot_be_seen_leave_the_general_warning(vm, compilers):
-    vm.sh("echo old >deck")
-    vm.sh(run("env -u LD_PRELOAD ./steps 1:w:deck - 0:r:deck"), err="deck has changed here")
-
-
-@pytest.mark.full
-def test_a_static_child_leaves_the_general_warning(vm, compilers):
+def test_scripts_without_the_library_and_static_children_are_watched(vm, compilers):
     vm.write("put.c", """
         #include <stdio.h>
         int main(void) { return fputs("new", fopen("deck", "w")) < 0; }
     """)
-    vm.sh("cc -static put.c -o put && echo old >deck")
-    vm.sh(run("./steps 1:sh:./put - 0:r:deck"), err="deck has changed here")
-    loader = re.search(r"/\S+/ld[^/\s]*\.so\S*", vm.sh("ldd /bin/sh").out)[0]
-    assert vm.sh(run(f"./steps '0:sh:{loader} /bin/true' 1:w:deck")).err == ""
+    vm.sh("cc -static put.c -o put")
+    for steps in "env -u LD_PRELOAD ./steps 1:w:deck", "./steps 1:sh:./put", "./steps 2:sh:./put":
+        vm.sh("echo old >deck; " + run(f"{steps} - 0:r:deck"), status=1, err="deck was changed")
 
 
 @pytest.mark.full
 def test_appending_to_a_file_that_another_host_has_cleared_fails(vm, compilers):
     vm.sh("echo old | tee emptied removed")
     done = vm.sh(run("./steps 0:empty:emptied 1:rm:removed - 2:a:emptied 2:a:removed"), status=1)
-    assert done.err.count("still has its old contents") == 2
+    assert done.err.count("was emptied or removed") == 2
 
 
 @pytest.mark.full
@@ -179,7 +180,8 @@ def test_the_file_is_named_when_the_program_fails_for_want_of_it(vm, compilers):
 @pytest.mark.full
 def test_many_files(vm, compilers):
     vm.sh(run("./steps '2:sh:for n in $(seq 3000); do test -e $n; done; true' - "
-              "0:w:last - 2:stat:last"), status=1, err="last was found missing on south")
+              "0:w:last - 2:stat:last"),
+          status=1, err="last was created on north, but found missing")
 
 
 FORTRAN = """

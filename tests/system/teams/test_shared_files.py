@@ -26,15 +26,13 @@ def job(vm, hosts):
     return command
 
 
-def test_a_restart_does_not_resume_from_one_piece(vm, job):
-    step = f"echo $STEP $PVM_INDEX >>all; {CRASH}"
+def test_no_checkpoint_is_stored_after_a_bad_verdict(vm, job):
+    step = f"[ $STEP = 0 ] || echo $STEP $PVM_INDEX >>all; {CRASH}"
     options = "--restart --checkpoint saved --checkpoint-every 0"
-    done = vm.begin(job(step, options))
-    errors = done.communicate()[1].decode()
-    assert done.returncode != 0 and "several hosts write all, so" in errors
-    assert "does not resume from saved: several hosts wrote all" in errors
-    vm.sh(job(step, options), status=1, err="does not resume")
-    vm.sh(job(step, options + " --per-host all"), err="from commit 2")
+    for _ in range(2):
+        done = vm.sh(job(step, options), status=1, err="all was ")
+        assert "--per-host 'all'" in done.err and "from commit 2" not in done.err
+    vm.sh(job(step, options + " --per-host all"))
 
 
 @pytest.mark.full
@@ -47,14 +45,14 @@ def test_a_file_that_the_other_host_only_creates_is_no_piece(vm, job):
 
 
 @pytest.mark.full
-def test_the_status_stays_and_the_check_names_the_file(vm, job):
+def test_a_stale_read_fails_and_the_check_names_the_file(vm, job):
     step = """
         if [ $STEP$PVM_INDEX = 00 ]; then echo new >deck; fi
         if [ $STEP$PVM_INDEX = 11 ]; then cat deck; fi
     """
     vm.write("deck", "old\n")
-    vm.sh(job(step), out="old\n", err="warning: deck was read on")
+    vm.sh(job(step), status=1, err="deck was changed on")
     vm.write("deck", "old\n")
     done = vm.sh(job(step, "--check-restart") + " || echo status")
-    assert "deck was read on" in done.out and "status" in done.out
+    assert "deck was changed on" in done.out and "status" in done.out
     assert "variable" not in done.out

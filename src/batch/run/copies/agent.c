@@ -8,6 +8,8 @@
 #include "run/copies/part.h"
 #include "run/copies/site.h"
 #include "run/files/intake.h"
+#include "run/files/named_files.h"
+#include "run/protocol/ask.h"
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
 #include "run/util/folder.h"
@@ -29,9 +31,13 @@ struct agent {
     struct workplace place;
     char scratch_path[PATH_BYTES];
     struct live_tree tree;
-    struct strbuf address_text;
-    struct site_plan plan;
     struct site site;
+    struct strbuf brief;
+    struct strbuf inside;     /* COPY_INSIDE */
+    struct strbuf shared;     /* word list, for the scene */
+    struct strbuf command;    /* the arguments as one text */
+    char project[PATH_BYTES]; /* the host's own version of the folder */
+    uint64_t asked_us;        /* of the last COPY_REPORT */
     struct sender sender;
     struct held_files held;
     struct first_change first_change;
@@ -43,41 +49,113 @@ struct agent {
     bool is_returning;
     bool has_unstored; /* changes were sent, and may not be on the user's disk */
     bool is_finished;  /* the last recall has found no process in the copy */
+    bool watches_changes, is_discarded;
     bool is_over;
 };
 
+static void send_batch(struct agent *agent)
+{
+    struct strbuf *batch = &agent->sender.batch;
+    if (batch->length > 0)
+        agent->is_over |= batch_send(agent->service, batch->text, batch->length) < 0;
+    text_cut(batch, 0);
+}
+
 /* Sends the problem instead, if there is one. */
-static void answer(struct agent *agent, int type, const char *text)
+static void answer(struct agent *agent, int type, bool flag, const char *text)
 {
     const struct strbuf *problem = &agent->place.problem;
     if (problem->length > 0)
         copy_put(&agent->sender.batch, RECORD_UNFIT, 0, problem->text);
     else
-        copy_put(&agent->sender.batch, type, 0, text);
+        copy_put(&agent->sender.batch, type, flag ? 1 : 0, text);
 }
 
 /* ---- the folder comes ---- */
 
+static void open_site(struct agent *agent, enum scene_kind kind, const char *directory)
+{
+    struct site *site = &agent->site;
+    const char *home = getenv("HOME");
+    const bool needs_witness = kind != SCENE_SHARED || !site->plan.shares_home;
+    if (site->watch.record || agent->brief.length == 0 || (!needs_witness && !site->plan.has_order))
+        return;
+    if (site->plan.shares_home && home)
+        words_add(&agent->shared, home);
+    WORDS_EACH(argument, &agent->arguments)
+        text_addf(&agent->command, "%s ", argument);
+    site->address = &agent->address;
+    site->plan.wants_hook |= needs_witness;
+    site->witness = needs_witness ? witness_open(text_reader(&agent->brief)) : nullptr;
+    site->scene = (struct scene){
+        .kind = kind,
+        .own_project = kind != SCENE_SHARED && *agent->project ? agent->project : nullptr,
+        .shared = &agent->shared,
+        .returns_neighbours = kind != SCENE_SHARED && !site->plan.has_same_path,
+        .command = strbuf_text(&agent->command)};
+    const int error = site_open(site, directory);
+    if (error)
+        text_fail(&agent->place.problem,
+                  "it has no room to record which files the tasks use: %s; make room in its "
+                  "temporary directory, or pass --per-host '*'",
+                  strerror(error));
+    if (!site->plan.has_order)
+        agent->tree.record = site->watch.record;
+}
+
+/* A task starts where its daemon works, so this directory is that of wd=. */
+static bool is_waived(const struct agent *agent, char here[PATH_BYTES])
+{
+    char project[PATH_BYTES];
+    if (!getcwd(here, PATH_BYTES))
+        return false;
+    const bool is_in_project = realpath(agent->project, project) && str_equal(here, project);
+    return (agent->address.is_named_only || (agent->site.plan.may_use_project && is_in_project)) &&
+           machine_lists("host", "has_wd", "1", false);
+}
+
+/* An argument with the folder's absolute path then leads into the copy. */
+static bool should_mount(const struct agent *agent)
+{
+    struct strbuf refusal = {0};
+    bool is_named = false;
+    WORDS_EACH(argument, &agent->arguments)
+        is_named |= named_files_name_folder(&agent->address.names, argument);
+    const bool can = is_named &&
+                     same_path_try(&agent->address.names, temporary_folder(), &refusal) == 0;
+    strbuf_fini(&refusal);
+    return can;
+}
+
 static void begin(struct agent *agent, const struct record *record)
 {
     struct workplace *place = &agent->place;
+    struct site_plan *plan = &agent->site.plan;
     char path[PATH_BYTES];
     agent->arguments = record_text(record);
     need_memory(folder_address_parse(&agent->address, agent->arguments.text));
-    text_addf(&agent->address_text, "%s", agent->arguments.text);
     text_drop(&agent->arguments, strlen(agent->arguments.text) + 1);
     place->folders = agent->address.names;
-    place->has_folder = folder_find(&place->folders, path);
-    place->setup.has_same_path = agent->address.has_same_path;
+    place->has_folder = folder_find(&place->folders, agent->project);
+    if (!place->has_folder || plan->is_away)
+        *agent->project = '\0';
+    if (agent->inside.length > 0) {
+        open_site(agent, agent->site.scene.kind, agent->inside.text);
+        answer(agent, COPY_PLACE, false, agent->inside.text);
+    } else if (!plan->is_apart && part_find_source(&agent->address, path)) {
+        if (plan->has_same_path && same_path_is_needed(&place->folders, path))
+            same_path_try(&place->folders, path, &place->problem);
+        open_site(agent, SCENE_SHARED, path);
+        answer(agent, COPY_PLACE, false, path);
+    } else if (!plan->is_of_node && is_waived(agent, path)) {
+        answer(agent, COPY_WAIVED, false, path);
+    } else {
+        plan->has_same_path = plan->has_same_path || should_mount(agent);
+        answer(agent, COPY_PLACE, place->has_folder, "");
+    }
+    place->setup.has_same_path = plan->has_same_path;
     place->scratch.folder = place->folders.text;
-    place->scratch.same_names = place->setup.has_same_path ? &place->folders : NULL;
-    if (!part_find_source(&agent->address, path))
-        *path = '\0';
-    else if (place->setup.has_same_path && same_path_is_needed(&place->folders, path))
-        same_path_try(&place->folders, path, &place->problem);
-    if (*path)
-        site_open(&agent->site, agent->plan, agent->address_text.text, path);
-    answer(agent, COPY_PLACE, path);
+    place->scratch.same_names = plan->has_same_path ? &place->folders : NULL;
 }
 
 /* Tree 0 stays empty. It is the working directory that run/worker/way_out.h expects. */
@@ -109,7 +187,7 @@ static void advance_folder(struct agent *agent)
     struct workplace *place = &agent->place;
     intake_advance(&place->copy, &place->scratch, place->batch);
     if (agent->owes_folder && place->problem.length > 0)
-        answer(agent, RECORD_UNFIT, "");
+        answer(agent, RECORD_UNFIT, false, "");
     agent->owes_folder &= place->problem.length == 0 && intake_is_under_way(&place->copy);
 }
 
@@ -118,11 +196,9 @@ static void complete_copy(struct agent *agent, bool may_ask)
     struct workplace *place = &agent->place;
     const bool is_first = !agent->tree.slot;
     if (!intake_finish(&place->copy) && may_ask) {
-        answer(agent, COPY_AGAIN, "");
+        answer(agent, COPY_AGAIN, false, "");
         return;
     }
-    if (is_first)
-        way_out_check_values(place, &agent->arguments);
     if (place->problem.length == 0)
         live_tree_furnish(&agent->tree);
     if (place->scratch.is_damaged)
@@ -130,20 +206,21 @@ static void complete_copy(struct agent *agent, bool may_ask)
                   place->scratch.cache);
     if (place->problem.length == 0 && is_first && place->setup.has_same_path)
         same_path_try(&place->folders, agent->tree.path, &place->problem);
-    if (place->problem.length == 0 && is_first && place->has_folder && !place->setup.has_same_path)
-        copy_put(place->batch, COPY_HAS_OWN, 0, "");
     if (place->problem.length == 0)
-        site_open(&agent->site, agent->plan, agent->address_text.text, agent->tree.path);
-    answer(agent, COPY_READY, agent->tree.path);
+        open_site(agent, inventory_is_bare(&place->copy.inventory) ? SCENE_BARE : SCENE_COPY,
+                  agent->tree.path);
+    answer(agent, COPY_READY, agent->place.setup.has_same_path, agent->tree.path);
 }
 
 /* ---- changes go back ---- */
 
-static void send_report(struct agent *agent)
+/* |compared| is as for site_write_report(). */
+static void send_report(struct agent *agent, bool has_ended, const struct baseline *compared)
 {
     struct strbuf report = {0};
-    site_write_report(&agent->site, &report);
-    copy_put_words(&agent->sender.batch, COPY_REPORT, &report);
+    site_write_report(&agent->site, has_ended, compared, &report);
+    record_put(&agent->sender.batch, (enum record_type)COPY_REPORT, agent->asked_us,
+               strbuf_text(&report), report.length);
     strbuf_fini(&report);
 }
 
@@ -161,16 +238,21 @@ static void begin_return(struct agent *agent, unsigned flags)
 {
     const char *user = flags & RECALL_LAST ? part_await_users(agent->tree.path) : NULL;
     if (user)
-        record_put_note(&agent->sender.batch,
-                        "%s still runs in the copy, so its further files stay there, in %s; let "
-                        "your program wait for it",
-                        user, agent->tree.path);
+        text_fail(&agent->failure,
+                  "%s still runs in the copy, so its further files would not come back; let your "
+                  "program wait for it",
+                  user);
     agent->is_finished = flags & RECALL_LAST && !user;
     agent->is_returning = agent->has_unstored = true;
     if (flags & RECALL_AGAIN)
         return;
     copy_put(&agent->sender.batch, COPY_ENDED, count_ended_users(agent), "");
+    watch_read(&agent->site.watch);
     live_tree_gather(&agent->tree, flags, &agent->sender, &agent->failure);
+    if (agent->brief.length > 0)
+        send_report(agent, true,
+                    agent->site.scene.kind == SCENE_SHARED ? nullptr : &agent->tree.slot->baseline);
+    send_batch(agent); /* or the report would be held with the files */
     if (flags & RECALL_HOLD &&
         held_files_take(&agent->held, &agent->sender, agent->scratch_path, &agent->failure)) {
         agent->is_returning = false;
@@ -194,6 +276,8 @@ static void end_return(struct agent *agent)
              strbuf_text(&agent->failure));
     strbuf_fini(&agent->failure);
     agent->is_returning = false;
+    if (agent->watches_changes && !agent->is_finished)
+        first_change_watch(&agent->first_change, &agent->tree);
 }
 
 /* The loss of this host is then no failure. While a task runs nobody can tell that, because it may
@@ -224,6 +308,23 @@ static void look_at_users(struct agent *agent)
 
 /* ---- the loop ---- */
 
+/* A file that cannot be read does not keep the others back. */
+static void return_files(struct agent *agent)
+{
+    struct sender *sender = &agent->sender;
+    if (!held_files_fill(&agent->held, sender, &agent->failure))
+        return;
+    for (bool has_failed = true; has_failed;) {
+        struct strbuf failure = {0};
+        sender_fill(sender, &failure);
+        has_failed = failure.length > 0;
+        text_fail(&agent->failure, "%s", strbuf_text(&failure));
+        strbuf_fini(&failure);
+    }
+    if (list_is_empty(&sender->files))
+        end_return(agent);
+}
+
 static void take_record(struct agent *agent, const struct record *record)
 {
     switch ((int)record->type) {
@@ -249,10 +350,18 @@ static void take_record(struct agent *agent, const struct record *record)
         set_add(&agent->tree.spared, record->number);
         break;
     case COPY_RECORD:
-        site_plan_read(record->body, &agent->plan);
+        site_plan_read(record->body, &agent->site.plan);
+        break;
+    case COPY_BRIEF:
+        text_add_rest(&agent->brief, record->body);
+        break;
+    case COPY_INSIDE:
+        text_add_rest(&agent->inside, record->body);
+        agent->site.scene.kind = record->number ? SCENE_BARE : SCENE_COPY;
         break;
     case COPY_REPORT:
-        send_report(agent);
+        agent->asked_us = record->number;
+        send_report(agent, rd_left(&record->body) > 0, nullptr);
         break;
     case COPY_RECALL:
         begin_return(agent, (unsigned)record->number);
@@ -268,7 +377,7 @@ static void take_record(struct agent *agent, const struct record *record)
         break;
     case COPY_LIST:
         live_tree_list(&agent->tree);
-        answer(agent, COPY_READY, agent->tree.path);
+        answer(agent, COPY_READY, agent->place.setup.has_same_path, agent->tree.path);
         break;
     case COPY_USER:
         set_add(&agent->users, record->number);
@@ -276,41 +385,17 @@ static void take_record(struct agent *agent, const struct record *record)
         agent->look_us = now_us() + LOOK_US;
         break;
     case COPY_WATCH:
+        agent->watches_changes = true;
         first_change_watch(&agent->first_change, &agent->tree);
         break;
     case COPY_QUIT:
+        send_batch(agent);
+        agent->is_discarded = record->number != 0;
         agent->is_over = true;
         break;
     default:
         break;
     }
-}
-
-/* A file that cannot be read does not keep the others back. */
-static void return_files(struct agent *agent)
-{
-    struct sender *sender = &agent->sender;
-    if (!held_files_fill(&agent->held, sender, &agent->failure))
-        return;
-    for (bool has_failed = true; has_failed;) {
-        struct strbuf failure = {0};
-        sender_fill(sender, &failure);
-        has_failed = failure.length > 0;
-        text_fail(&agent->failure, "%s", strbuf_text(&failure));
-        strbuf_fini(&failure);
-    }
-    if (list_is_empty(&sender->files))
-        end_return(agent);
-}
-
-static void send_batch(struct agent *agent)
-{
-    struct sender *sender = &agent->sender;
-    if (agent->is_returning)
-        return_files(agent);
-    if (sender->batch.length > 0)
-        agent->is_over |= batch_send(agent->service, sender->batch.text, sender->batch.length) < 0;
-    text_cut(&sender->batch, 0);
 }
 
 static void take_message(struct agent *agent)
@@ -334,7 +419,7 @@ static void take_message(struct agent *agent)
 
 static bool must_stay(struct agent *agent)
 {
-    if (!agent->tree.slot)
+    if (!agent->tree.slot || agent->is_discarded)
         return false;
     return agent->has_unstored || (!agent->is_finished && (part_has_users(agent->tree.path) ||
                                                            live_tree_has_changes(&agent->tree)));
@@ -360,6 +445,8 @@ int agent_serve(int service)
             look_at_users(&agent);
         if (first_change_has_come(&agent.first_change))
             copy_put(&agent.sender.batch, COPY_CHANGED, 0, "");
+        if (!agent.is_over && agent.is_returning)
+            return_files(&agent);
         if (!agent.is_over)
             send_batch(&agent);
     }

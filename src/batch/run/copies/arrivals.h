@@ -22,6 +22,7 @@
 /* The user's side, which all copies share. */
 struct origin {
     struct offer offer;
+    const struct strbuf *per_host; /* word list: the patterns of that option */
     struct display display;
     struct spool_file spools;
     struct sync_batch syncs;

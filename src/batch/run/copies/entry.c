@@ -17,8 +17,10 @@
 #include "run/loader/load.h"
 #include "run/worker/way_out.h"
 #include "settings/settings.h"
+#include "system/folder_mark.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +36,8 @@ struct entry {
     struct folder_address address;
     char real[PATH_BYTES]; /* the top of the task's folder */
     const char *seen;      /* the same, as the task sees it */
-    bool is_copy;
+    bool is_copy, is_waived;
+    struct watch watch;
     struct strbuf error;
 };
 
@@ -56,23 +59,48 @@ static bool is_in_copy_already(struct entry *entry)
     return rest != NULL;
 }
 
+/* Nobody fetches files any more, but the host's home must still be left alone. */
+static bool make_private_directory(struct entry *entry)
+{
+    char folder[PATH_BYTES];
+    return entry->address.is_named_only && machines_folder(folder) &&
+           tree_make(path_format(entry->real, "%s/.tasks-%016" PRIx64, folder,
+                                 folder_address_key(&entry->address))) == 0;
+}
+
+/* Only the service can prove that a file server is the user's, and start an agent for a record.
+ * A compute node is taken to share what its host does. */
+static bool must_ask(const struct entry *entry)
+{
+    const struct folder_address *address = &entry->address;
+    const bool needs_proof = folder_mark_needs_proof(address->mark) && !address->job &&
+                             !settings_text(SETTING_PVMAGENT);
+    return (needs_proof || address->watching == FOLDER_WATCHES_ALL) &&
+           !site_exists(address, entry->real);
+}
+
 /* The worker of a job must hear of each task in the job's own copy too, and wait for it. */
 static void find_folder(struct entry *entry, const char *self)
 {
     struct strbuf text = {0};
     const bool sees_source = part_find_source(&entry->address, entry->real);
     entry->is_copy = !sees_source || entry->address.is_copy;
-    if (!entry->is_copy)
+    if (!entry->is_copy && !must_ask(entry))
         return;
     const enum visit_outcome outcome = visit_service(self, &text);
-    if (outcome == VISIT_PLACE)
+    entry->is_waived = outcome == VISIT_WAIVED;
+    entry->address.has_same_path |= outcome == VISIT_MOUNT;
+    if (outcome == VISIT_PLACE || outcome == VISIT_MOUNT) {
+        entry->is_copy |= !str_equal(entry->real, text.text);
         str_copy(entry->real, sizeof(entry->real), text.text);
-    else if (outcome == VISIT_REFUSED)
+    } else if (outcome == VISIT_REFUSED) {
         text_fail(&entry->error, "%s", text.text);
-    else if (!sees_source && !is_in_copy_already(entry))
+    } else if (outcome == VISIT_ENDED && !sees_source && !is_in_copy_already(entry) &&
+               !make_private_directory(entry)) {
         text_fail(&entry->error,
                   "the program that has offered it has ended, or is in another virtual machine; "
                   "let it wait for this task, or spawn without the variable " FOLDER_VARIABLE);
+    }
     strbuf_fini(&text);
 }
 
@@ -106,8 +134,9 @@ static void enter_directory(struct entry *entry)
     else
         path_format(path, "%s/%s", entry->seen, asked);
     if (chdir(path) < 0)
-        text_fail(&entry->error, "%s: %s; make that directory before the start, or in the task",
-                  path, strerror(errno));
+        text_fail(&entry->error, "%s: %s; make that directory before the start, or in the task%s",
+                  path, strerror(errno),
+                  entry->address.is_named_only ? ", and pass --copy-folder" : "");
     set_variable("PWD", path);
 }
 
@@ -230,8 +259,6 @@ static void move_variables(const struct entry *entry)
 static void set_variables(const struct entry *entry)
 {
     static struct strbuf ceiling;
-    unsetenv(FOLDER_WATCHED);
-    unsetenv(FOLDER_PROGRAM);
     reveal_variables();
     if (!entry->address.has_same_path)
         move_variables(entry);
@@ -247,15 +274,43 @@ static void set_variables(const struct entry *entry)
 
 /* ---- the start ---- */
 
+/* Without a copy of its own, such a task runs just where and as it would without an entry. */
+static bool keeps_its_start(const struct entry *entry)
+{
+    return entry->is_waived || (entry->address.is_named_only && !entry->is_copy &&
+                                str_equal(entry->real, entry->address.source));
+}
+
 static void prepare_task(struct entry *entry, char **command)
 {
     entry->seen = entry->address.has_same_path ? same_path_pwd(&entry->address.names) : entry->real;
+    unsetenv(OPEN_RECORD_VARIABLE);
+    if (!entry->is_waived)
+        (void)site_enter(&entry->watch, &entry->address, entry->real);
+    if (keeps_its_start(entry)) {
+        reveal_variables();
+        return;
+    }
     for (char **word = command; *word; word++)
         if (word == command || is_provided(entry, *word))
             choose_file(entry, word);
     set_variables(entry);
     enter_folder(entry);
     enter_directory(entry);
+}
+
+static void execute_task(struct entry *entry, char **argv)
+{
+    const bool is_watched = entry->watch.record && !getenv(FOLDER_UNWATCHED);
+    unsetenv(FOLDER_UNWATCHED);
+    unsetenv(FOLDER_WATCHED);
+    unsetenv(FOLDER_PROGRAM);
+    struct spawn_plan plan = {.path = *argv, .argv = argv, .environment = environ};
+    if (is_watched)
+        watch_attach(&entry->watch, &plan);
+    environ = (char **)plan.environment;
+    load_execute_task((char **)plan.argv, entry->address.names.text,
+                      entry->is_waived ? entry->address.names.text : entry->real);
 }
 
 int entry_main(char **argv)
@@ -267,6 +322,7 @@ int entry_main(char **argv)
     str_copy(debugger, sizeof(debugger), given ? given : "");
     unsetenv(FOLDER_ENTRY);
     unsetenv(FOLDER_COPY);
+    unsetenv(FOLDER_HERE);
     entry.program = getenv(FOLDER_PROGRAM);
     entry.value = getenv(FOLDER_VARIABLE);
     if (folder_address_parse(&entry.address, entry.value))
@@ -284,8 +340,7 @@ int entry_main(char **argv)
         *argv = debugger;
     else
         argv++;
-    argv = site_enter(entry.value, entry.real, argv);
-    load_execute_task(argv, entry.address.names.text, entry.real);
+    execute_task(&entry, argv);
     fprintf(stderr, "%s: cannot execute: %s%s\n", *argv, strerror(errno), spawn_exec_hint(errno));
     return EXIT_NOT_STARTED;
 }

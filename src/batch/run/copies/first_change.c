@@ -11,11 +11,22 @@ enum {
     IDLE_FACTOR = 50  /* the pause between searches without a report, in multiples of that rest */
 };
 
+static void stop_watching(struct first_change *watch)
+{
+    if (watch->changes.fd > 0)
+        fd_close(&watch->changes.fd);
+    map_free_values(&watch->changes.folders);
+    strbuf_fini(&watch->paths);
+    watch->tree = NULL;
+}
+
 void first_change_watch(struct first_change *watch, struct live_tree *tree)
 {
     const struct baseline *baseline = &tree->slot->baseline;
     char path[PATH_BYTES];
-    watch->tree = tree;
+    if (watch->tree)
+        stop_watching(watch);
+    *watch = (struct first_change){.tree = tree, .rested_us = watch->rested_us};
     MAP_EACH(const struct known, known, &baseline->known)
         if (known->is_folder && watch->changes.fd >= 0)
             changes_watch(&watch->changes,
@@ -39,14 +50,6 @@ uint64_t first_change_due_us(const struct first_change *watch)
     if (!watch->tree)
         return NEVER;
     return may_have_changed(watch) ? watch->rested_us : watch->idle_us;
-}
-
-static void stop_watching(struct first_change *watch)
-{
-    if (watch->changes.fd > 0)
-        fd_close(&watch->changes.fd);
-    map_free_values(&watch->changes.folders);
-    watch->tree = NULL;
 }
 
 bool first_change_has_come(struct first_change *watch)

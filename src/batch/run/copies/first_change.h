@@ -14,7 +14,7 @@ struct first_change {
     uint64_t rested_us, idle_us; /* the next search if there is a reason, and if there is none */
 };
 
-/* |tree| must be made. */
+/* |tree| must be made. Call it again when its changes have gone back. */
 void first_change_watch(struct first_change *watch, struct live_tree *tree);
 /* Returns true once, when the tree has changed. Call it when the descriptor below is readable, and
  * at the time below. */

@@ -2,10 +2,10 @@
 /* One listing of the folder serves the copies that are made at the same time. */
 #include "run/copies/fleet.h"
 
-#include "os/inventory.h"
 #include "publish/host_table.h"
 #include "run/copies/agent.h"
 #include "run/copies/part.h"
+#include "run/protocol/ask.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 
@@ -13,6 +13,28 @@
 #include <unistd.h>
 
 enum { TRANSFER_LOOK_MS = 100 };
+
+/* ---- sites ---- */
+
+const struct host_copy *fleet_copy_of(const struct fleet *fleet, uint32_t site)
+{
+    return map_get(&fleet->copies, site);
+}
+
+const struct site_report *fleet_report_of(const struct fleet *fleet, uint32_t site)
+{
+    return fleet_copy_of(fleet, site) ? &fleet_copy_of(fleet, site)->report : &fleet->hub.report;
+}
+
+uint32_t fleet_place_of(const struct fleet *fleet, uint32_t site)
+{
+    return fleet_copy_of(fleet, site) ? host_copy_place(fleet_copy_of(fleet, site)) : 0;
+}
+
+const char *fleet_host_of(const struct fleet *fleet, uint32_t site)
+{
+    return fleet_copy_of(fleet, site) ? fleet_copy_of(fleet, site)->host : fleet->hub.host;
+}
 
 /* ---- agents ---- */
 
@@ -29,6 +51,7 @@ static struct host_copy *add_copy(struct fleet *fleet, int host_tid, uint64_t co
     const uint64_t number = fleet->copies.count + 1;
     struct host_copy *copy = entry_make(&fleet->copies, number, sizeof(*copy));
     copy->hub = &fleet->hub;
+    copy->number = (uint32_t)number;
     copy->host_tid = host_tid;
     copy->computer = computer;
     str_copy(copy->host, sizeof(copy->host), host_table_name(host_tid));
@@ -38,16 +61,31 @@ static struct host_copy *add_copy(struct fleet *fleet, int host_tid, uint64_t co
     return copy;
 }
 
+static void send_plan(const struct fleet *fleet, struct host_copy *copy)
+{
+    const struct hub *hub = &fleet->hub;
+    const bool may_look_alike = folder_mark_needs_proof(hub->address.mark) && !hub->address.job;
+    struct site_plan plan = hub->site.plan;
+    plan.site = copy->number;
+    plan.is_of_node = copy->computer != 0;
+    plan.is_apart = may_look_alike && !machine_host_shares(copy->host_tid, &hub->address.names);
+    plan.shares_home = hub->judge && !plan.is_away && machine_host_shares_home(copy->host_tid);
+    plan.has_same_path |= copy->outer && copy->outer->has_same_path;
+    site_plan_put(&copy->sender.batch, (enum record_type)COPY_RECORD, 0, &plan);
+    if (hub->judge)
+        copy_put_words(&copy->sender.batch, COPY_BRIEF, judge_brief(hub->judge));
+    if (copy->outer)
+        copy_put(&copy->sender.batch, COPY_INSIDE, copy->outer->is_bare ? 1 : 0,
+                 copy->outer->place.text);
+}
+
 static void greet_agent(struct fleet *fleet, struct host_copy *copy, int tid)
 {
     copy->tid = tid;
     copy->is_busy = true;
     need_memory(map_put(&fleet->agents, (uint32_t)tid, copy) == 0);
     pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &tid);
-    struct site_plan plan = fleet->hub.plan;
-    plan.site = (uint32_t)copy->arrivals.job.binding.number;
-    if (plan.site_count > 0)
-        site_plan_put(&copy->sender.batch, (enum record_type)COPY_RECORD, 0, &plan);
+    send_plan(fleet, copy);
     copy_put_words(&copy->sender.batch, COPY_BEGIN, &fleet->hub.greeting);
     copy_put_words(&copy->sender.batch, RECORD_READ_ONLY, &fleet->hub.read_only.names);
 }
@@ -76,7 +114,7 @@ static void take_wish(struct fleet *fleet, int tid)
 {
     const struct copy_wish wish = copy_wish_unpack();
     const int host_tid = pvm_tidtohost(tid);
-    if (fleet->is_ending || wish.address_key != path_key(fleet->hub.greeting.text)) {
+    if (fleet->is_ending || wish.address_key != folder_address_key(&fleet->hub.address)) {
         copy_wish_answer(tid, RECORD_UNFIT, 0,
                          "the program that has offered it has ended; let it wait for this task");
         return;
@@ -88,7 +126,10 @@ static void take_wish(struct fleet *fleet, int tid)
         *waiter = (struct copy_waiter){tid, wish};
     } else {
         copy_wish_answer(tid, COPY_BECOME, 0, "");
-        greet_agent(fleet, add_copy(fleet, host_tid, wish.computer), tid);
+        copy = add_copy(fleet, host_tid, wish.computer);
+        const struct host_copy *outer = wish.sees_copy ? find_copy(fleet, host_tid, 0) : nullptr;
+        copy->outer = outer && host_copy_is_open(outer) ? outer : nullptr;
+        greet_agent(fleet, copy, tid);
     }
 }
 
@@ -140,33 +181,22 @@ static bool take_message(struct fleet *fleet)
 
 /* ---- the loop ---- */
 
-/* Warns of the ways in which the new copies differ from the user's directory. */
-static void review_copies(struct fleet *fleet)
+static void remark_on_home(struct fleet *fleet)
 {
     struct origin *origin = &fleet->hub.origin;
-    struct strbuf gaps = {0};
-    bool has_new = false;
-    if (fleet->hub.address.job)
+    if (fleet->has_told_home || origin->offer.base.length == 0 || fleet->hub.address.job)
         return;
-    FLEET_EACH(copy, fleet)
-    {
-        if (copy->is_announced || copy->place.length == 0 || copy->computer)
-            continue;
-        copy->is_announced = has_new = true;
-    }
-    if (has_new && offer_holds_home(&origin->offer))
-        text_addf(&gaps, "%sthe hidden entries of your home directory are not sent",
-                  gaps.length > 0 ? "; " : "");
-    display_remark(&origin->display, strbuf_text(&gaps));
-    strbuf_fini(&gaps);
+    fleet->has_told_home = true;
+    if (offer_holds_home(&origin->offer))
+        display_remark(&origin->display, "the hidden entries of your home directory are not sent");
 }
 
-/* True if the launcher has gone, or its next request is the last. */
-static bool is_end_pending(void)
+/* True if the launcher's next request begins with |verb|, or with nullptr if it has gone. */
+static bool is_pending(const char *verb)
 {
-    char verb[sizeof("end")] = "";
-    const ssize_t got = recv(STDIN_FILENO, verb, sizeof(verb) - 1, MSG_PEEK | MSG_DONTWAIT);
-    return got == 0 || str_equal(verb, "end");
+    char begin[16] = "";
+    const ssize_t got = recv(STDIN_FILENO, begin, sizeof(begin) - 1, MSG_PEEK | MSG_DONTWAIT);
+    return verb ? str_has_prefix(begin, verb) : got == 0;
 }
 
 bool fleet_tell_progress(void *context, const struct strbuf *line)
@@ -174,7 +204,7 @@ bool fleet_tell_progress(void *context, const struct strbuf *line)
     struct fleet *fleet = context;
     if (transfer_timer_tick(&fleet->timer, line) && !fleet->hub.address.job)
         display_step(&fleet->hub.origin.display, line->text);
-    return line->length == 0 || !is_end_pending();
+    return line->length == 0 || !(is_pending(nullptr) || is_pending("end"));
 }
 
 /* Returns how many milliseconds the loop may wait, or -1. */
@@ -195,24 +225,34 @@ static int review_uploads(struct fleet *fleet)
     return is_due ? 0 : wait_ms;
 }
 
-void fleet_serve(struct fleet *fleet, int fd)
+static bool is_awaited(const struct host_copy *copy, const char *hosts)
+{
+    if (hosts && !text_is_listed(copy->host, hosts))
+        return !*hosts && copy->awaited_reports > 0;
+    return copy->is_busy || copy->awaited_reports > 0;
+}
+
+/* With |hosts| as nullptr it awaits all copies. */
+static void serve(struct fleet *fleet, int fd, const char *hosts)
 {
     for (bool has_input = fd < 0; !fleet->is_cut_off;) {
-        bool is_busy = false;
+        bool is_busy = false, must_wait = false;
         FLEET_EACH(copy, fleet)
         {
             host_copy_advance(copy);
             is_busy |= copy->is_busy;
+            must_wait |= is_awaited(copy, hosts);
         }
         if (!is_busy) {
-            review_copies(fleet);
+            remark_on_home(fleet);
             display_release(&fleet->hub.origin.display);
-            fleet->hub.origin.offer.is_fresh = false;
+            offer_expire(&fleet->hub.origin.offer);
         }
         const int wait_ms = review_uploads(fleet);
         if (take_message(fleet))
             continue;
-        if (!is_busy && has_input)
+        if (has_input && (!must_wait || (fd >= 0 && (is_pending("judge") || is_pending("settle") ||
+                                                     is_pending("discard")))))
             break;
         has_input |= part_wait(has_input ? -1 : fd, wait_ms);
     }
@@ -220,4 +260,14 @@ void fleet_serve(struct fleet *fleet, int fd)
         display_flush(&fleet->hub.origin.display);
     else
         display_review(&fleet->hub.origin.display);
+}
+
+void fleet_serve(struct fleet *fleet, int fd)
+{
+    serve(fleet, fd, nullptr);
+}
+
+void fleet_serve_hosts(struct fleet *fleet, const char *hosts)
+{
+    serve(fleet, -1, hosts);
 }

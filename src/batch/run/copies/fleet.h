@@ -10,10 +10,11 @@
 struct fleet {
     struct hub hub;
     bool copies_everywhere; /* --all-copy */
-    struct map copies;      /* by their numbers, from 1 */
-    struct map agents;      /* the same by tid, while the agent lives */
-    bool is_ending;         /* no further task is let in */
-    bool is_cut_off;        /* the daemon is gone, or halts */
+    bool has_prepared, has_told_home;
+    struct map copies; /* by their numbers, from 1 */
+    struct map agents; /* the same by tid, while the agent lives */
+    bool is_ending;    /* no further task is let in */
+    bool is_cut_off;   /* the daemon is gone, or halts */
     struct transfer_timer timer;
 };
 
@@ -21,10 +22,19 @@ struct fleet {
 
 /* Returns the copy of that daemon's host, after starting its agent if it has none. */
 struct host_copy *fleet_provide(struct fleet *fleet, int host_tid);
-/* Serves agents and entries until no agent is busy, and |fd| is -1 or has input. */
+/* Serves agents and entries until no agent is busy, and |fd| is -1 or has input. A request that
+ * concerns only some hosts does not wait for the others. */
 void fleet_serve(struct fleet *fleet, int fd);
+/* Serves them until the copies of |hosts| are not busy, or with "" until all reports are here. */
+void fleet_serve_hosts(struct fleet *fleet, const char *hosts);
 /* Prints the |line| about a long transfer, if that is due. Returns false if the launcher no longer
  * needs new copies. |context| is the fleet. */
 bool fleet_tell_progress(void *context, const struct strbuf *line);
+
+/* These take the number of a site or place: run/copies/usage.h. The first gives nullptr for 0. */
+const struct host_copy *fleet_copy_of(const struct fleet *fleet, uint32_t site);
+const struct site_report *fleet_report_of(const struct fleet *fleet, uint32_t site);
+uint32_t fleet_place_of(const struct fleet *fleet, uint32_t site);
+const char *fleet_host_of(const struct fleet *fleet, uint32_t site);
 
 #endif

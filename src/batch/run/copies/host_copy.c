@@ -2,7 +2,9 @@
 /* Tasks enter only while the agent is not busy, so none sees a folder that is half made. */
 #include "run/copies/host_copy.h"
 
+#include "base/mem.h"
 #include "os/clock.h"
+#include "run/copies/verdicts.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
@@ -26,6 +28,23 @@ bool host_copy_is_open(const struct host_copy *copy)
     return copy->place.length > 0 && !copy->is_closing;
 }
 
+uint32_t host_copy_place(const struct host_copy *copy)
+{
+    if (copy->outer)
+        return copy->outer->number;
+    return copy->shared.length > 0 && !copy->is_waived ? 0 : copy->number;
+}
+
+void host_copy_discard(struct host_copy *copy)
+{
+    copy_put(&copy->sender.batch, COPY_QUIT, 1, "");
+    mirror_upload_end(&copy->upload);
+    strbuf_fini(&copy->failure);
+    copy->is_discarded = copy->is_closing = copy->is_home = true;
+    copy->is_busy = false;
+    copy->awaited_reports = 0;
+}
+
 void host_copy_order(struct host_copy *copy, int type)
 {
     copy_put(&copy->sender.batch, type, 0, "");
@@ -37,16 +56,24 @@ void host_copy_order(struct host_copy *copy, int type)
 void host_copy_send_folder(struct host_copy *copy)
 {
     struct offer *offer = &copy->hub->origin.offer;
-    const char *refusal = offer_list(offer);
+    const uint64_t began_us = clock_wall_us();
+    if (!(copy->is_bare ? offer->is_bare_fresh : offer->is_fresh))
+        copy->hub->listed_us = began_us;
+    const char *refusal = copy->is_bare ? NULL : offer_list(offer);
+    copy->is_bare |= refusal && copy->hub->address.is_named_only && copy->place.length == 0;
+    if (copy->is_bare)
+        refusal = offer_list_bare(offer);
+    copy->listed_us = copy->hub->listed_us;
     copy->is_busy = !refusal;
     if (refusal) {
         text_fail(&copy->failure, "this folder cannot be sent, because %s", refusal);
-        if (!inventory_lacks_patterns(&offer->inventory))
+        if (!copy->is_bare && !inventory_lacks_patterns(&offer->inventory))
             hub_answer(copy->hub, FOLDER_REFUSED, NULL, refusal);
         return;
     }
     copy->listing_count++;
-    mirror_upload_begin(&copy->upload, &offer->inventory, &copy->sender.batch);
+    mirror_upload_begin(&copy->upload, copy->is_bare ? &offer->bare : &offer->inventory,
+                        &copy->sender.batch);
 }
 
 static void take_mirror(struct host_copy *copy, const struct record *record)
@@ -60,7 +87,7 @@ static void take_mirror(struct host_copy *copy, const struct record *record)
     } else if (event == UPLOAD_REFUSED) {
         copy->is_busy = false;
     } else if (event == UPLOAD_WANTS_LINKS) {
-        offer->is_fresh = false;
+        offer_expire(offer);
         host_copy_send_folder(copy);
     }
 }
@@ -76,20 +103,20 @@ void host_copy_abandon(struct host_copy *copy)
 
 /* ---- files come back ---- */
 
-bool host_copy_ask_report(struct host_copy *copy)
+void host_copy_ask_report(struct host_copy *copy, bool has_ended)
 {
-    if (copy->hub->plan.site_count == 0)
-        return false;
-    copy->asked_us = clock_wall_us();
-    copy_put(&copy->sender.batch, COPY_REPORT, 0, "");
-    return true;
+    if (!copy->hub->judge || copy->is_closing || copy->is_waived ||
+        copy->place.length + copy->shared.length == 0)
+        return;
+    copy_put(&copy->sender.batch, COPY_REPORT, clock_wall_us(), has_ended ? "1" : "");
+    copy->awaited_reports++;
 }
 
-static void take_report(struct host_copy *copy, struct rd body)
+static void take_report(struct host_copy *copy, const struct record *record)
 {
-    site_report_take(&copy->report, body, copy->asked_us);
-    copy->is_busy &= !copy->awaits_report;
-    copy->awaits_report = false;
+    if (copy->awaited_reports > 0)
+        copy->awaited_reports--;
+    verdicts_take_report(copy->hub, copy, record->body, record->number);
 }
 
 /* A copy that is recalled only at its end returns whole files, as a job does. */
@@ -101,16 +128,30 @@ void host_copy_recall(struct host_copy *copy, unsigned flags)
     copy->is_closing |= (flags & RECALL_LAST) != 0;
     copy->is_home = false;
     copy->is_busy = true;
-    host_copy_ask_report(copy);
+    if (copy->hub->judge && !(flags & RECALL_AGAIN))
+        copy->awaited_reports++;
     copy_put(&copy->sender.batch, COPY_RECALL, copy->recall_flags, "");
+}
+
+void host_copy_close(struct host_copy *copy)
+{
+    if (host_copy_is_open(copy)) {
+        host_copy_recall(copy, RECALL_LAST);
+        return;
+    }
+    host_copy_ask_report(copy, true);
+    host_copy_order(copy, COPY_QUIT);
+    copy->is_closing = true;
 }
 
 static void store_arrivals(struct host_copy *copy)
 {
     arrivals_store(&copy->arrivals, copy->is_damaged, &copy->failure);
     copy->hub->read_us = clock_wall_us();
-    WORDS_EACH(name, &copy->arrivals.names)
+    WORDS_EACH(name, &copy->arrivals.names) {
+        offer_note_result(&copy->hub->origin.offer, name);
         hub_answer(copy->hub, FOLDER_BACK, copy->host, name);
+    }
     strbuf_fini(&copy->arrivals.names);
 }
 
@@ -151,6 +192,7 @@ static void take_recalled(struct host_copy *copy, bool is_damaged, const char *f
     copy->is_damaged = is_damaged;
     copy->is_busy = false;
     copy->is_home = is_last;
+    copy->has_changed &= !copy->hub->address.is_named_only;
     if (copy->recall_flags & RECALL_CHECKPOINT ||
         (is_last && copy->hub->origin.has_checkpoints && copy->arrivals.overwrites))
         copy->pending = PENDING_HERE;
@@ -165,15 +207,20 @@ static void take_text(struct host_copy *copy, const struct record *record,
 {
     const char *text = strbuf_text(body);
     switch ((int)record->type) {
+    case COPY_WAIVED:
     case COPY_PLACE:
         text_append(&copy->shared, body);
+        copy->is_waived = (int)record->type == COPY_WAIVED;
+        copy->is_bare = copy->hub->address.is_named_only && record->number == 0;
         copy->is_busy = false;
         if (!*text)
             host_copy_send_folder(copy);
         break;
     case COPY_READY:
-        if (copy->hub->watches_copies && copy->place.length == 0)
+        if ((copy->hub->watches_copies || copy->hub->address.is_named_only) &&
+            copy->place.length == 0)
             copy_put(&copy->sender.batch, COPY_WATCH, 0, "");
+        copy->has_same_path = record->number != 0;
         text_fail(&copy->place, "%s", text);
         if (copy->listing_count > 0)
             copy->hub->read_us = clock_wall_us();
@@ -206,7 +253,7 @@ static void take_text(struct host_copy *copy, const struct record *record,
 static void note_change(struct host_copy *copy)
 {
     copy->has_changed = true;
-    if (copy->hub->has_told_change)
+    if (copy->hub->has_told_change || !copy->hub->watches_copies)
         return;
     struct strbuf text = {0};
     text_addf(&text,
@@ -221,6 +268,8 @@ static void note_change(struct host_copy *copy)
 void host_copy_take(struct host_copy *copy, const struct record *record)
 {
     struct strbuf body = {0};
+    if (copy->is_discarded)
+        return;
     switch ((int)record->type) {
     case RECORD_FILE_DATA:
         copy_put(&copy->sender.batch, RECORD_ACK, rd_left(&record->body), "");
@@ -236,15 +285,12 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
     case RECORD_MIRROR:
         take_mirror(copy, record);
         break;
-    case COPY_HAS_OWN:
-        copy->has_own_folder = true;
-        break;
     case COPY_AGAIN:
-        copy->hub->origin.offer.is_fresh = false;
+        offer_expire(&copy->hub->origin.offer);
         host_copy_send_folder(copy);
         break;
     case COPY_REPORT:
-        take_report(copy, record->body);
+        take_report(copy, record);
         break;
     case COPY_ENDED:
         copy->ended_count = record->number;
@@ -259,7 +305,7 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
     case COPY_IDLE:
         if (copy->computer && record->number == copy->user_count && !copy->is_busy &&
             !copy->is_closing && copy->pending == PENDING_NONE)
-            host_copy_recall(copy, RECALL_LAST);
+            host_copy_close(copy);
         break;
     default:
         text_add_rest(&body, record->body);
@@ -273,7 +319,24 @@ void host_copy_take_end(struct host_copy *copy)
 {
     mirror_upload_end(&copy->upload);
     copy->has_ended = copy->is_closing = true;
+    copy->awaited_reports = 0;
     copy->is_busy = false;
+}
+
+static bool needs_no_copy(const struct host_copy *copy, const struct copy_wish *wish)
+{
+    return copy->shared.length > 0 && (copy->is_waived || copy->outer || wish->sees_source);
+}
+
+static void answer_sharer(struct host_copy *copy, const struct copy_waiter *waiter)
+{
+    const bool stays = copy->is_waived && copy->hub->address.is_named_only;
+    if (copy->computer) {
+        copy->user_count++;
+        copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
+    }
+    copy_wish_answer(waiter->tid, stays ? COPY_WAIVED : COPY_PLACE,
+                     copy->outer && copy->outer->has_same_path ? 1 : 0, copy->shared.text);
 }
 
 static void answer_waiter(struct host_copy *copy, const struct copy_waiter *waiter)
@@ -293,13 +356,20 @@ static void answer_waiter(struct host_copy *copy, const struct copy_waiter *wait
         if (copy->computer || !waiter->wish.is_on_node) /* else the agent cannot see its end */
             copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
     }
-    copy_wish_answer(waiter->tid, COPY_PLACE, 0, copy->place.text);
+    copy_wish_answer(waiter->tid, COPY_PLACE, copy->has_same_path ? 1 : 0, copy->place.text);
 }
 
 /* A host that shares the folder needs a copy after all, if its nodes do not. */
 static void serve_waiters(struct host_copy *copy)
 {
-    if (copy->place.length + copy->failure.length == 0 && !copy->is_closing)
+    MAP_EACH_BACKWARDS(struct copy_waiter, waiter, &copy->waiters) {
+        if (!needs_no_copy(copy, &waiter->wish))
+            continue;
+        answer_sharer(copy, waiter);
+        mem_free(map_remove(&copy->waiters, (uint32_t)waiter->tid));
+    }
+    if (copy->waiters.count > 0 && copy->place.length + copy->failure.length == 0 &&
+        !copy->is_closing)
         host_copy_send_folder(copy);
     if (copy->is_busy)
         return;

@@ -6,9 +6,11 @@
 
 #include "run/copies/arrivals.h"
 #include "run/copies/site.h"
+#include "run/copies/usage.h"
 #include "run/files/read_only.h"
 #include "run/mirror/upload.h"
 #include "run/protocol/copy_records.h"
+#include "run/verdict/judge.h"
 
 /* The service's state, as far as the copies need it. */
 struct hub {
@@ -17,20 +19,24 @@ struct hub {
     struct read_only read_only;
     struct strbuf greeting; /* body of COPY_BEGIN */
     struct origin origin;
-    bool watches_copies;  /* --watch */
-    bool has_told_change; /* --warned */
-    bool is_detached;     /* --detached */
-    bool has_used_copy;   /* a task has worked in one */
-    uint64_t read_us;     /* FOLDER_READ */
-    struct strbuf answer; /* word list: for the launcher's present request */
-    struct map answered;  /* path_key() of its words */
-    /* For --tasks. */
-    uint64_t task_count;
+    bool watches_copies;    /* --watch */
+    bool has_told_change;   /* --warned */
+    bool is_detached;       /* --detached */
+    bool has_used_copy;     /* a task has worked in one */
+    uint64_t listed_us;     /* when the latest listing began, since 1970 */
+    uint64_t read_us;       /* FOLDER_READ */
+    struct strbuf answer;   /* word list: for the launcher's present request */
+    struct map answered;    /* path_key() of its words */
+    bool watches_early;     /* --watch-early */
     struct strbuf per_host; /* word list: the patterns of that option */
+    struct judge_plan judge_plan;
+    struct judge *judge;       /* nullptr if no task is watched */
+    const char *evidence_path; /* --evidence */
+    struct strbuf deferred;    /* its contents */
     char host[256];
-    struct site_plan plan; /* of the service's own site */
-    struct site site;
+    struct site site; /* of the service's computer; its plan is the model for the others */
     struct site_report report;
+    struct usage usage;
 };
 
 struct copy_waiter {
@@ -43,17 +49,20 @@ enum pending { PENDING_NONE, PENDING_ON_HOST, PENDING_HERE };
 
 struct host_copy {
     struct hub *hub;
-    int tid, host_tid; /* of its agent and of its daemon */
-    uint64_t computer; /* of a node that has it alone; else 0 */
+    uint32_t number;               /* from 1 */
+    int tid, host_tid;             /* of its agent and of its daemon */
+    uint64_t computer;             /* of a node that has it alone; else 0 */
+    const struct host_copy *outer; /* the copy in which that node works, or nullptr */
     char host[256];
     struct sender sender;
     struct mirror_upload upload;
     unsigned listing_count; /* of the folder, for the present order */
     struct arrivals arrivals;
-    struct site_report report;        /* the latest */
-    uint64_t asked_us;                /* for the next one, since 1970 */
-    bool awaits_report;               /* it is busy only until then */
-    struct strbuf shared;             /* the path at which its agent sees the user's very folder */
+    struct site_report report; /* the latest */
+    unsigned awaited_reports;
+    struct strbuf unfit;              /* word list: the last FOLDER_UNFIT */
+    uint64_t listed_us;               /* for the copy, since 1970 */
+    struct strbuf shared;             /* the directory in which its agent needs no copy */
     struct strbuf place;              /* of the copy, once it is made */
     struct strbuf failure;            /* stays until the end */
     struct map waiters;               /* by tid: struct copy_waiter */
@@ -62,7 +71,10 @@ struct host_copy {
     enum pending pending;
     bool is_damaged; /* by COPY_RECALLED */
     bool is_busy;
-    bool has_own_folder, is_announced;
+    bool is_bare;       /* it has only the named files */
+    bool is_waived;     /* |shared| is that of wd= */
+    bool has_same_path; /* its tasks must see it at the user's path */
+    bool is_discarded;
     bool is_entered, has_unwatched;
     bool has_changed; /* COPY_CHANGED */
     bool has_refused; /* a task whose launcher does not watch it, for its |failure| */
@@ -76,14 +88,20 @@ void hub_answer(struct hub *hub, enum folder_answer code, const char *host, cons
 
 /* True if it is made, and its agent takes orders. */
 bool host_copy_is_open(const struct host_copy *copy);
+/* Sites with the same number see the same files. That of the user's folder is 0. */
+uint32_t host_copy_place(const struct host_copy *copy);
 /* Sends the present folder, or sets |failure|. */
 void host_copy_send_folder(struct host_copy *copy);
 /* Ends the upload to a host that has no copy yet. */
 void host_copy_abandon(struct host_copy *copy);
 /* |flags| are of enum recall_flag. After the last, the agent quits. */
 void host_copy_recall(struct host_copy *copy, unsigned flags);
-/* Returns false if the service keeps no records of sites. */
-bool host_copy_ask_report(struct host_copy *copy);
+/* Does nothing if it has no site. The tasks' work |has_ended| as for witness_testify(). */
+void host_copy_ask_report(struct host_copy *copy, bool has_ended);
+/* Ends its agent. The changes that the copy holds never come back. */
+void host_copy_discard(struct host_copy *copy);
+/* Brings its last files and report, and lets its agent quit. */
+void host_copy_close(struct host_copy *copy);
 /* For COPY_LIST, COPY_SEND_HELD and COPY_QUIT. */
 void host_copy_order(struct host_copy *copy, int type);
 /* Stores the changes that are PENDING_HERE. */

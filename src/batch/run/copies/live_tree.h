@@ -11,6 +11,7 @@
 #ifndef RUN_COPIES_LIVE_TREE_H
 #define RUN_COPIES_LIVE_TREE_H
 
+#include "base/open_record.h"
 #include "run/worker/workplace.h"
 
 /* Begins as zeros, but for |place|. Names for the service go into the batch of that. */
@@ -21,6 +22,7 @@ struct live_tree {
     struct strbuf gone;     /* of COPY_GONE */
     struct map spared;      /* of each COPY_SPARED */
     unsigned recall_flags;
+    const struct open_record *record; /* of Python's calls; else nullptr */
 };
 
 /* Takes a record of run/files/intake.h. The mirror gets no file that the tree has already. */

@@ -5,12 +5,14 @@
 #include "base/hash.h"
 #include "base/program.h"
 #include "os/ignore.h"
+#include "run/files/bare_copy.h"
 #include "run/mirror/hashing.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 struct listing {
     struct inventory_source source;
@@ -81,34 +83,85 @@ void offer_note_name(struct offer *offer, const char *name)
     words_add(&offer->names, name);
 }
 
-static void note_inventory(struct offer *offer)
+void offer_note_result(struct offer *offer, const char *name)
+{
+    offer_note_name(offer, name);
+    if (set_add(&offer->result_keys, path_key(name)))
+        words_add(&offer->named, name);
+}
+
+/* Returns NULL, or why |inventory| cannot be sent. */
+static const char *complete_inventory(struct offer *offer, struct strbuf *inventory)
 {
     struct stat status;
-    if (offer->base.length == 0)
-        text_append(&offer->base, &offer->inventory);
-    INVENTORY_EACH(entry, &offer->inventory) {
+    need_memory(!inventory->failed);
+    if (*inventory->text)
+        return inventory->text;
+    if (!hashing_run(offer->folder, inventory, offer->tell, offer->context))
+        return "the program has ended";
+    INVENTORY_EACH(entry, inventory) {
         offer_note_name(offer, entry.name);
         if (inventory_is_current(&entry, entry.name, &status) && !S_ISDIR(status.st_mode))
             set_add(&offer->states, state_key(entry.name, &status));
     }
+    return NULL;
 }
 
 const char *offer_list(struct offer *offer)
 {
     struct listing listing;
-    if (!offer->is_fresh) {
-        strbuf_fini(&offer->inventory);
-        begin_listing(&listing, offer);
-        inventory_make(&offer->inventory, &listing.source);
-        end_listing(&listing);
-        need_memory(!offer->inventory.failed);
-        if (!hashing_run(offer->folder, &offer->inventory, offer->tell, offer->context))
-            return "the program has ended";
-        if (!*offer->inventory.text)
-            note_inventory(offer);
-    }
-    offer->is_fresh = true;
-    return *offer->inventory.text ? offer->inventory.text : NULL;
+    if (offer->is_fresh)
+        return *offer->inventory.text ? offer->inventory.text : NULL;
+    strbuf_fini(&offer->inventory);
+    begin_listing(&listing, offer);
+    inventory_make(&offer->inventory, &listing.source);
+    end_listing(&listing);
+    const char *refusal = complete_inventory(offer, &offer->inventory);
+    offer->is_fresh = !refusal || *offer->inventory.text;
+    if (!refusal && offer->base.length == 0)
+        text_append(&offer->base, &offer->inventory);
+    return refusal;
+}
+
+const char *offer_list_bare(struct offer *offer)
+{
+    struct listing listing;
+    if (offer->is_bare_fresh)
+        return NULL;
+    text_cut(&offer->bare, 0);
+    map_fini(&offer->bare_index);
+    text_addf(&offer->bare, "--copy-folder is not given");
+    begin_listing(&listing, offer);
+    bare_copy_list(listing.source, &offer->named, &offer->bare);
+    end_listing(&listing);
+    const char *refusal = complete_inventory(offer, &offer->bare);
+    offer->is_bare_fresh = !refusal;
+    return refusal;
+}
+
+void offer_expire(struct offer *offer)
+{
+    offer->is_fresh = offer->is_bare_fresh = false;
+}
+
+static bool find_in(const struct strbuf *inventory, struct map *index, const char *name,
+                    struct inventory_entry *entry)
+{
+    need_memory(index->count > 0 || inventory_index(inventory, index) == 0);
+    return inventory_find(inventory, index, name, entry);
+}
+
+bool offer_find(struct offer *offer, const char *name, struct inventory_entry *entry)
+{
+    return find_in(&offer->base, &offer->base_index, name, entry) ||
+           find_in(&offer->bare, &offer->bare_index, name, entry);
+}
+
+bool offer_is_log(const char *name)
+{
+    struct stat log, status;
+    return fstat(STDERR_FILENO, &log) == 0 && stat(name, &status) == 0 &&
+           log.st_dev == status.st_dev && log.st_ino == status.st_ino;
 }
 
 bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status)

@@ -8,9 +8,10 @@
 #define RUN_COPIES_OFFER_H
 
 #include "base/folder_service.h"
+#include "os/inventory.h"
 #include "run/files/sender.h"
 
-/* Begins as zeros, but for the first five members. */
+/* Begins as zeros, but for the members up to |named|. */
 struct offer {
     const char *folder;                                     /* its real path */
     const char *left_out;                                   /* a prefix of paths, or NULL */
@@ -19,23 +20,37 @@ struct offer {
     bool is_limited;         /* as for `pvm run` without --copy-folder */
     bool may_be_home;        /* else the user's home is refused */
     bool follows_links;      /* os/inventory.h */
+    struct strbuf named;     /* word list: the names that a bare copy has */
     struct map followed;     /* os/inventory.h */
     struct strbuf inventory; /* the latest */
-    bool is_fresh;           /* it may serve a further copy; the caller clears that */
-    struct strbuf base;      /* the first since the last sync */
-    struct map states;       /* of each file that was listed */
-    struct strbuf names;     /* word list: all that any copy may have, folders first */
-    struct map name_keys;
+    bool is_fresh;           /* it may serve a further copy */
+    struct strbuf bare;      /* the same two for run/files/bare_copy.h */
+    bool is_bare_fresh;
+    struct map base_index, bare_index;
+    struct strbuf base;  /* the first since the last sync */
+    struct map states;   /* of each file that was listed */
+    struct strbuf names; /* word list: all that any copy may have, folders first */
+    struct map name_keys, result_keys;
 };
 
 /* Makes |inventory| fresh. Returns NULL, or why the folder cannot be sent. */
 const char *offer_list(struct offer *offer);
+/* The same for |bare|. */
+const char *offer_list_bare(struct offer *offer);
+/* The next copy needs a new listing. */
+void offer_expire(struct offer *offer);
+/* Sets |entry| to the file |name| as it was first listed, or returns false. */
+bool offer_find(struct offer *offer, const char *name, struct inventory_entry *entry);
+/* True for the file to which the user's shell leads the launcher's messages. */
+bool offer_is_log(const char *name);
 /* True if the user's home is sent, which is without its hidden entries. */
 bool offer_holds_home(const struct offer *offer);
 /* True if the file |name| was listed in just this state. */
 bool offer_has_state(const struct offer *offer, const char *name, const struct stat *status);
 /* A task has written |name|. It goes out again, even if .pvmignore lists it. */
 void offer_note_name(struct offer *offer, const char *name);
+/* The same for a file, which bare copies then get too. */
+void offer_note_result(struct offer *offer, const char *name);
 
 /* These append to word lists: the names that a copy may have and the folder lacks; */
 void offer_list_gone(const struct offer *offer, struct strbuf *names);

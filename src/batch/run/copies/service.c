@@ -6,7 +6,10 @@
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
 #include "run/copies/part.h"
+#include "run/copies/sharing.h"
+#include "run/copies/verdicts.h"
 #include "run/copies/versions.h"
+#include "run/files/named_files.h"
 #include "run/protocol/ask.h"
 #include "run/protocol/folder_client.h"
 #include "run/storing/replaced.h"
@@ -17,6 +20,7 @@
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
 #include "system/open_file.h"
+#include "wire/arch.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -25,7 +29,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { NAMED_MAX = 10, LISTED_MAX = 1000 };
+enum { NAMED_MAX = 10, LISTED_MAX = 1000, SITES_MIN = 2 /* a single site keeps no order */ };
 
 struct service {
     struct fleet fleet;
@@ -72,6 +76,10 @@ static bool is_written(const char *name)
 static void answer_place(struct fleet *fleet, const struct host_copy *copy)
 {
     const struct strbuf *place = copy->shared.length > 0 ? &copy->shared : &copy->place;
+    if (copy->is_waived && fleet->hub.address.is_named_only)
+        return;
+    if (copy->place.length > 0 && copy->is_bare)
+        hub_answer(&fleet->hub, FOLDER_BARE, NULL, copy->host);
     if (place->length > 0 && copy->failure.length == 0)
         hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, place->text);
     else if (fleet->is_cut_off || host_table_tid(copy->host) == copy->host_tid)
@@ -80,14 +88,33 @@ static void answer_place(struct fleet *fleet, const struct host_copy *copy)
                                              : "its " WORKER_PROGRAM " has ended; see `pvm log`");
 }
 
-static void prepare_hosts(struct fleet *fleet, char *hosts)
+static void answer_value(struct hub *hub)
 {
+    struct folder_address own = hub->address;
+    struct strbuf value = {0};
+    own.tid = hub->tid; /* a job's tasks know the tid of its worker, and that worker needs ours */
+    folder_address_format(&own, &value);
+    need_memory(!value.failed);
+    hub_answer(hub, FOLDER_VALUE, NULL, value.text);
+    strbuf_fini(&value);
+}
+
+static bool shares_all(const struct fleet *fleet, int tid)
+{
+    return !fleet->copies_everywhere && !fleet->hub.site.plan.is_away &&
+           machine_host_shares(tid, &fleet->hub.address.names) && machine_host_shares_home(tid);
+}
+
+static void provide_copies(struct fleet *fleet, const struct strbuf *names)
+{
+    struct hub *hub = &fleet->hub;
     struct map asked = {0};
-    for (char *rest, *name = strtok_r(hosts, " ", &rest); name; name = strtok_r(NULL, " ", &rest)) {
+    WORDS_EACH(name, names) {
         const int tid = host_table_tid(name);
-        if (tid == pvm_tidtohost(fleet->hub.tid))
-            hub_answer(&fleet->hub, FOLDER_PLACE, name, fleet->hub.address.source);
-        else if (tid > 0)
+        if (tid == pvm_tidtohost(hub->tid) ||
+            (hub->address.is_named_only && shares_all(fleet, tid)))
+            hub_answer(hub, FOLDER_PLACE, name, hub->address.source);
+        else
             need_memory(map_put(&asked, (uint32_t)tid, fleet_provide(fleet, tid)) == 0);
     }
     fleet_serve(fleet, -1);
@@ -96,15 +123,47 @@ static void prepare_hosts(struct fleet *fleet, char *hosts)
     map_fini(&asked);
 }
 
-/* ---- changes ---- */
-
-/* True for the file to which the user's shell leads the launcher's messages. */
-static bool is_log(const char *name)
+/* Returns the first of the hosts that does not share all files, or nullptr. */
+static const char *find_apart(const struct fleet *fleet, const struct strbuf *names)
 {
-    struct stat log, status;
-    return fstat(STDERR_FILENO, &log) == 0 && stat(name, &status) == 0 &&
-           log.st_dev == status.st_dev && log.st_ino == status.st_ino;
+    WORDS_EACH(name, names)
+        if (!shares_all(fleet, host_table_tid(name)))
+            return name;
+    return nullptr;
 }
+
+/* There early watching would cost each node a process, for a late host that hardly ever comes. */
+static bool has_cluster(void)
+{
+    HOST_TABLE_EACH(host)
+        if (arch_has_nodes(host->hi_arch))
+            return true;
+    return false;
+}
+
+/* A launcher with --named-only may use few of its hosts, so their tasks ask for the copies. */
+static void prepare_hosts(struct fleet *fleet, char *hosts)
+{
+    struct hub *hub = &fleet->hub;
+    struct strbuf names = {0};
+    for (char *rest, *name = strtok_r(hosts, " ", &rest); name; name = strtok_r(NULL, " ", &rest))
+        if (host_table_tid(name) > 0)
+            words_add(&names, name);
+    const bool is_launcher = hub->origin.sorts_versions;
+    const char *apart = is_launcher ? find_apart(fleet, &names) : nullptr;
+    if ((apart || (hub->watches_early && !has_cluster())) && !fleet->has_prepared)
+        verdicts_watch_all(hub);
+    fleet->has_prepared = true;
+    if (is_launcher)
+        answer_value(hub);
+    if (!is_launcher || !hub->address.is_named_only)
+        provide_copies(fleet, &names);
+    else if (apart)
+        hub_answer(hub, FOLDER_APART, NULL, apart);
+    strbuf_fini(&names);
+}
+
+/* ---- changes ---- */
 
 /* Appends what others than the copies have changed here since the last sync. */
 static void list_edits(const struct service *service, struct strbuf *edits)
@@ -117,7 +176,7 @@ static void list_edits(const struct service *service, struct strbuf *edits)
         if (!words_have(&names, name))
             words_add(&names, name);
     WORDS_EACH(name, &names)
-        if (!origin_has_returned(origin, name) && !is_log(name))
+        if (!origin_has_returned(origin, name) && !offer_is_log(name))
             words_add(edits, name);
     strbuf_fini(&names);
 }
@@ -172,7 +231,8 @@ static void answer_edits(struct service *service)
 
 static bool is_loss_named(const struct host_copy *copy, const char *hosts)
 {
-    return text_is_listed(copy->host, hosts) || (copy->is_entered && text_is_listed("*", hosts)) ||
+    const bool counts = copy->hub->address.is_named_only ? copy->has_changed : copy->is_entered;
+    return text_is_listed(copy->host, hosts) || (counts && text_is_listed("*", hosts)) ||
            (copy->has_unwatched && text_is_listed("+", hosts));
 }
 
@@ -183,7 +243,7 @@ static void explain_failures(struct fleet *fleet, const char *hosts)
         if (copy->place.length == 0 && copy->has_refused)
             add_failure(fleet, "a task has not run, because %s got no copy of this folder: %s",
                         copy->host, copy->failure.text);
-        if (copy->place.length == 0)
+        if (copy->place.length == 0 || copy->is_discarded)
             continue;
         if (copy->failure.length > 0)
             add_failure(fleet, "%s: %s; its copy stays in %s until `pvm clean --force`", copy->host,
@@ -193,7 +253,8 @@ static void explain_failures(struct fleet *fleet, const char *hosts)
                         "%s%s is lost, and the files that were written there stay in %s until `pvm "
                         "clean --force`",
                         copy->computer ? "a node of " : "", copy->host, copy->place.text);
-        else if (copy->has_ended && !copy->is_home && copy->has_changed)
+        else if (copy->has_ended && !copy->is_home && copy->has_changed &&
+                 fleet->hub.watches_copies)
             add_failure(fleet,
                         "%s%s is lost with the files that it has written in %s, so the command "
                         "cannot resume. If the host returns, fetch them from there before you run "
@@ -249,6 +310,13 @@ static void renew_copies(struct service *service)
     fleet_serve(fleet, -1);
 }
 
+static void answer_clashes(struct host_copy *copy)
+{
+    WORDS_EACH(name, &copy->arrivals.clashes)
+        hub_answer(copy->hub, FOLDER_CLASH, copy->host, name);
+    strbuf_fini(&copy->arrivals.clashes);
+}
+
 static void sync_copies(struct service *service, const char *hosts)
 {
     replaced_trim_synced();
@@ -257,13 +325,81 @@ static void sync_copies(struct service *service, const char *hosts)
     explain_failures(&service->fleet, hosts);
     FLEET_EACH(copy, &service->fleet)
     {
-        WORDS_EACH(name, &copy->arrivals.clashes)
-            hub_answer(&service->fleet.hub, FOLDER_CLASH, copy->host, name);
-        strbuf_fini(&copy->arrivals.clashes);
+        answer_clashes(copy);
         copy->is_home |= copy->has_ended;
         if (host_copy_is_open(copy) && copy->ended_count == copy->user_count)
             copy->has_unwatched = false;
     }
+}
+
+/* ---- verdicts ---- */
+
+static bool is_named(const struct host_copy *copy, const char *hosts)
+{
+    return !*hosts || text_is_listed(copy->host, hosts);
+}
+
+static void gather_reports(struct fleet *fleet, const char *hosts, bool has_ended)
+{
+    if (*hosts)
+        fleet_serve_hosts(fleet, hosts);
+    FLEET_EACH(copy, fleet)
+    if (is_named(copy, hosts))
+        host_copy_ask_report(copy, has_ended);
+    fleet_serve_hosts(fleet, hosts);
+    verdicts_read_own_site(&fleet->hub, has_ended);
+}
+
+static void explain_losses(struct fleet *fleet, const char *hosts)
+{
+    FLEET_EACH(copy, fleet)
+    {
+        if (!text_is_listed(copy->host, hosts) || copy->is_home || copy->shared.length > 0)
+            continue;
+        if (copy->failure.length > 0)
+            add_failure(fleet, "%s: %s", copy->host, copy->failure.text);
+        else if (copy->has_ended)
+            add_failure(fleet, "%s is lost", copy->host);
+        copy->is_home = copy->has_ended && !copy->has_changed;
+    }
+}
+
+/* Each call of Python is a piece of work, and the tasks of a launcher are one together. */
+static void judge_hosts(struct fleet *fleet, const char *hosts)
+{
+    struct hub *hub = &fleet->hub;
+    gather_reports(fleet, hosts, !hub->site.plan.has_order);
+    sharing_find(fleet, false);
+    sharing_answer(fleet);
+    FLEET_EACH(copy, fleet)
+    {
+        if (copy->has_changed && hub->site.plan.has_order)
+            hub_answer(hub, FOLDER_WRITTEN, NULL, copy->host);
+        if (!text_is_listed(copy->host, hosts) || copy->is_discarded)
+            continue;
+        WORDS_EACH(message, &copy->unfit)
+            hub_answer(hub, FOLDER_UNFIT, copy->host, message);
+    }
+}
+
+static void settle_hosts(struct fleet *fleet, const char *hosts)
+{
+    judge_hosts(fleet, hosts);
+    FLEET_EACH(copy, fleet)
+    if (text_is_listed(copy->host, hosts) && host_copy_is_open(copy) && copy->unfit.length == 0)
+        host_copy_recall(copy, RECALL_ENDS);
+    fleet_serve_hosts(fleet, hosts);
+    FLEET_EACH(copy, fleet)
+    if (text_is_listed(copy->host, hosts))
+        answer_clashes(copy);
+}
+
+static void discard_hosts(struct fleet *fleet, const char *hosts)
+{
+    FLEET_EACH(copy, fleet)
+    if (text_is_listed(copy->host, hosts) && !copy->is_discarded)
+        host_copy_discard(copy);
+    fleet_serve_hosts(fleet, hosts);
 }
 
 /* ---- checkpoints ---- */
@@ -298,21 +434,18 @@ static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *ho
     if (*folder_answer_find(&fleet->hub.answer, FOLDER_FAILURE))
         return;
     store_pending(fleet);
-    usage_ask_sharers(fleet);
+    gather_reports(fleet, "", true);
     recall_copies(fleet, RECALL_CHECKPOINT | flags);
+    sharing_find(fleet, true);
+    sharing_answer(fleet);
     explain_failures(fleet, hosts);
 }
 
 static void store_checkpoint(struct fleet *fleet)
 {
-    struct usage usage;
     store_pending(fleet);
     explain_failures(fleet, "");
-    if (fleet->hub.origin.contested.length == 0)
-        return;
-    usage_open(&usage, fleet);
-    versions_answer_pieces(&usage);
-    usage_close(&usage);
+    versions_answer_pieces(fleet);
 }
 
 /* ---- end ---- */
@@ -323,18 +456,8 @@ static bool is_result(const struct origin *origin, const char *name)
            (origin->has_checkpoints && map_get_flags(&origin->offer.name_keys, path_key(name)));
 }
 
-/* True if the sites have reported each use of |name|. They see nothing behind a link that leads out
- * of the folder. */
-static bool is_judged(const struct usage *usage, const char *name)
-{
-    char real[PATH_BYTES];
-    const struct hub *hub = &usage->fleet->hub;
-    return per_host_matches(&hub->per_host, name) || (usage->is_complete && realpath(name, real) &&
-                                                      path_lies_in(real, hub->origin.offer.folder));
-}
-
 /* Tasks may write files for each other, so a change by a task on this computer counts too. */
-static void warn_of_edits(struct service *service, const struct usage *usage)
+static void warn_of_edits(struct service *service)
 {
     struct origin *origin = &service->fleet.hub.origin;
     struct other_results others = {.since_us = service->began_us, .own = getppid()};
@@ -342,8 +465,8 @@ static void warn_of_edits(struct service *service, const struct usage *usage)
     size_t count = 0;
     offer_list_changed(&origin->offer, &names);
     WORDS_EACH(name, &names)
-        if (file_mode(name) && !is_result(origin, name) && !is_judged(usage, name) &&
-            !other_results_have(&others, name) && count++ < NAMED_MAX)
+        if (file_mode(name) && !is_result(origin, name) && !other_results_have(&others, name) &&
+            count++ < NAMED_MAX)
             text_addf(&line, "%s%.200s", count > 1 ? ", " : "", name);
     if (count > NAMED_MAX)
         text_addf(&line, " and %zu more", count - NAMED_MAX);
@@ -372,34 +495,25 @@ static void end_copies(struct service *service, const char *hosts)
 {
     struct fleet *fleet = &service->fleet;
     struct origin *origin = &fleet->hub.origin;
-    struct usage usage;
     const char *user = origin->is_scratch ? part_await_users(origin->offer.folder) : NULL;
     if (user)
         add_failure(fleet, "its task %s still runs in its copy; let the job wait for it", user);
     fetch_held(fleet);
     store_pending(fleet);
     fleet->is_ending = true;
-    usage_ask_sharers(fleet);
+    gather_reports(fleet, "", false);
     FLEET_EACH(copy, fleet)
-    {
-        if (copy->has_ended)
-            continue;
-        if (host_copy_is_open(copy))
-            host_copy_recall(copy, RECALL_LAST);
-        else
-            host_copy_order(copy, COPY_QUIT);
-    }
+    if (!copy->is_closing)
+        host_copy_close(copy);
     fleet_serve(fleet, -1);
     store_pending(fleet);
     explain_failures(fleet, hosts);
-    usage_open(&usage, fleet);
-    /* After an abort, and after a loss under --watch, the next start sends the folder anew. */
-    const bool starts_again = origin->is_aborted || (fleet->hub.watches_copies && !*hosts);
-    if (fleet->hub.has_used_copy && !service->hides_edits && !starts_again)
-        warn_of_edits(service, &usage);
-    usage_answer_stale(&usage);
-    versions_settle(&usage);
-    usage_close(&usage);
+    verdicts_read_own_site(&fleet->hub, true);
+    if (fleet->hub.has_used_copy && !service->hides_edits)
+        warn_of_edits(service);
+    sharing_find(fleet, true);
+    versions_settle(fleet);
+    sharing_answer(fleet);
     remark_on_backups(&origin->display);
     if (!service->job_address)
         read_only_note_added(&service->read_only, service->began_us, &service->first_names);
@@ -418,7 +532,15 @@ static void obey_request(struct service *service, char *verb)
     } else if (str_equal(verb, "prepare")) {
         add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
     } else if (str_equal(verb, "result")) {
-        offer_note_name(&fleet->hub.origin.offer, hosts);
+        offer_note_result(&fleet->hub.origin.offer, hosts);
+    } else if (str_equal(verb, "judge")) {
+        judge_hosts(fleet, hosts);
+        explain_losses(fleet, hosts);
+    } else if (str_equal(verb, "settle")) {
+        settle_hosts(fleet, hosts);
+        explain_losses(fleet, hosts);
+    } else if (str_equal(verb, "discard")) {
+        discard_hosts(fleet, hosts);
     } else if (str_equal(verb, "changes")) {
         answer_changes(fleet);
         answer_edits(service);
@@ -489,12 +611,21 @@ static void serve_requests(struct service *service)
         }
     }
     WORDS_EACH(word, &fleet->hub.answer)
-        if (*word == FOLDER_FAILURE || *word == FOLDER_STALE || *word == FOLDER_SEVERAL)
-            fprintf(stderr, "pvm: %s\n", word + 1);
+        if (folder_answer_problem(word))
+            fprintf(stderr, "pvm: %s\n", folder_answer_problem(word));
     strbuf_fini(&request);
 }
 
 /* ---- the start ---- */
+
+static void choose_door(struct service *service, enum verdict_door door, uint32_t site_count)
+{
+    struct hub *hub = &service->fleet.hub;
+    hub->judge_plan.door = door;
+    hub->site.plan.site_count = MAX_OF(site_count, (uint32_t)SITES_MIN);
+    hub->site.plan.has_order = hub->origin.sorts_versions = door != DOOR_CALLS;
+    service->hides_edits = true;
+}
 
 /* Returns the tasks' arguments. */
 static char **take_options(struct service *service, char **words)
@@ -503,10 +634,12 @@ static char **take_options(struct service *service, char **words)
     for (; *words && !str_equal(*words, "--"); words++) {
         if (str_equal(*words, "--same-path"))
             hub->address.has_same_path = true;
+        else if (str_equal(*words, "--named-only"))
+            hub->address.is_named_only = hub->origin.offer.is_limited = true;
         else if (str_equal(*words, "--any-size"))
             hub->origin.offer.follows_links = true;
         else if (str_equal(*words, "--limited"))
-            hub->origin.offer.is_limited = true;
+            hub->origin.offer.is_limited = hub->site.plan.may_use_project = true;
         else if (str_equal(*words, "--may-be-home"))
             hub->origin.offer.may_be_home = true;
         else if (str_equal(*words, "--checkpoints"))
@@ -525,12 +658,18 @@ static char **take_options(struct service *service, char **words)
             words_add(&service->read_only, *++words);
         else if (str_equal(*words, "--leave-out") && words[1])
             hub->origin.offer.left_out = *++words;
-        else if (str_equal(*words, "--tasks") && words[1])
-            hub->task_count = strtoull(*++words, NULL, 10);
-        else if (str_equal(*words, "--sites") && words[1])
-            hub->plan.site_count = (uint32_t)strtoul(*++words, NULL, 10);
-        else if (str_equal(*words, "--record-opens"))
-            hub->plan.wants_hook = true;
+        else if (str_equal(*words, "--calls"))
+            choose_door(service, DOOR_CALLS, 0);
+        else if (str_equal(*words, "--tasks"))
+            choose_door(service, DOOR_TASKS, 0);
+        else if (str_equal(*words, "--ranks") && words[1])
+            choose_door(service, DOOR_RANKS, (uint32_t)strtoul(*++words, NULL, 10));
+        else if (str_equal(*words, "--watch-early"))
+            hub->watches_early = true;
+        else if (str_equal(*words, "--own-packages"))
+            hub->judge_plan.keeps_own_packages = true;
+        else if (str_equal(*words, "--evidence") && words[1])
+            hub->evidence_path = *++words;
         else if (str_equal(*words, "--per-host") && words[1])
             words_add(&hub->per_host, *++words);
         else if (str_equal(*words, "--for-job") && words[1])
@@ -574,27 +713,24 @@ static void find_read_only(struct service *service)
     strbuf_fini(&error);
 }
 
-/* A job's tasks know the tid of its worker, and that worker needs ours. */
 static void open_service(struct service *service, char **arguments)
 {
     struct hub *hub = &service->fleet.hub;
     struct origin *origin = &hub->origin;
-    struct folder_address own = hub->address;
-    struct strbuf value = {0};
+    hub->site.plan.has_same_path = hub->address.has_same_path;
+    verdicts_open(hub);
     folder_address_format(&hub->address, &hub->greeting);
     text_add(&hub->greeting, "", 1);
-    for (; *arguments; arguments++)
+    for (; *arguments; arguments++) {
         words_add(&hub->greeting, *arguments);
-    own.tid = hub->tid;
-    folder_address_format(&own, &value);
-    need_memory(!value.failed);
-    hub_answer(hub, FOLDER_VALUE, NULL, value.text);
-    strbuf_fini(&value);
-    if (!service->job_address && *result_log_create())
+        if (hub->address.is_named_only)
+            named_files_add(&hub->address.names, *arguments, &origin->offer.named);
+    }
+    answer_value(hub);
+    if (!service->job_address && !service->hides_edits && *result_log_create())
         hub_answer(hub, FOLDER_LOG, result_log_create(), result_log_writers());
-    site_open(&hub->site, hub->plan, hub->greeting.text, hub->address.source);
     str_copy(hub->host, sizeof(hub->host), host_table_name(pvm_tidtohost(hub->tid)));
-    origin->sorts_versions = hub->task_count > 0;
+    origin->per_host = &hub->per_host;
     origin->offer.folder = hub->address.source;
     origin->is_scratch = hub->address.is_copy;
     origin->offer.tell = fleet_tell_progress;
@@ -624,9 +760,9 @@ int service_main(char **words)
         add_failure(fleet, "no working directory: %s; cd to a folder", strerror(errno));
     else
         find_read_only(&service);
-    const bool has_failed = fleet->hub.answer.length > 0;
-    if (!has_failed)
+    if (fleet->hub.answer.length == 0)
         open_service(&service, arguments);
+    const bool has_failed = *folder_answer_find(&fleet->hub.answer, FOLDER_FAILURE);
     send_answer(&fleet->hub);
     if (!has_failed)
         serve_requests(&service);

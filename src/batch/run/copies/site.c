@@ -1,145 +1,179 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A report has a head, and then for each file its name, flags, moments and clocks. */
+/* Chooses the entries of a report, and gives them the names that the user's directory has. */
 #include "run/copies/site.h"
 
-#include "base/each.h"
+#include "base/hash.h"
 #include "base/ranks.h"
 #include "os/clock.h"
-#include "run/util/tree.h"
+#include "run/util/outward_links.h"
+#include "run/util/same_path.h"
 #include "settings/settings.h"
 
+#include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-extern char **environ;
-
-/* Two clocks drift apart by less than this part of the time. */
-enum { DRIFT_DIVISOR = 1000 };
+/* A larger file gets its digest only when it goes back. */
+enum { DIGESTED_BYTES_MAX = 64 * 1024, KEY_BYTES = 24 };
 
 /* ---- the record ---- */
 
-static const char *key_of(const char *address, const char *directory, char key[PATH_BYTES])
+/* The agent of a node leaves with its last task, so tasks must not find its record without
+ * asking. */
+static const char *write_key(const struct folder_address *address, const char *directory,
+                             bool is_of_node, char key[KEY_BYTES])
 {
-    return path_format(key, "%s\t%s", directory, address);
+    const uint64_t hash = hash_word(folder_address_key(address), directory);
+    str_format(key, KEY_BYTES, "%016" PRIx64 "%s", hash, is_of_node ? "n" : "");
+    return key;
 }
 
-void site_open(struct site *site, struct site_plan plan, const char *address, const char *directory)
+int site_open(struct site *site, const char *directory)
 {
-    char key[PATH_BYTES];
-    if (site->watch.record || plan.site_count == 0)
-        return;
-    (void)watch_open(&site->watch, &(struct watch_plan){.directory = directory,
-                                                        .key = key_of(address, directory, key),
-                                                        .site = plan.site,
-                                                        .site_count = plan.site_count,
-                                                        .only_signs_in = !plan.wants_hook});
+    char key[KEY_BYTES];
+    if (site->watch.record || site->plan.site_count == 0)
+        return 0;
+    str_copy(site->directory, sizeof(site->directory), directory);
+    const char *seen = site->plan.has_same_path ? same_path_pwd(&site->address->names) : nullptr;
+    const struct watch_plan plan = {
+        .directory = site->directory,
+        .seen = seen,
+        .key = write_key(site->address, directory, site->plan.is_of_node, key),
+        .site = site->plan.site,
+        .site_count = MIN_OF(site->plan.site_count, (uint32_t)OPEN_RECORD_SITES_MAX),
+        .only_signs_in = !site->plan.wants_hook};
+    site->scene.directory = site->directory;
+    const int error = watch_open(&site->watch, &plan);
+    return error == EEXIST ? 0 : error;
 }
 
 void site_close(struct site *site)
 {
     watch_close(&site->watch);
+    witness_close(site->witness);
+    site->witness = nullptr;
 }
 
 /* ---- a task ---- */
 
-char **site_enter(const char *address, const char *directory, char **command)
+bool site_exists(const struct folder_address *address, const char *directory)
 {
-    static struct watch watch;
-    char key[PATH_BYTES];
+    char key[KEY_BYTES];
+    struct watch watch = {0};
+    const bool exists = watch_join(&watch, write_key(address, directory, false, key));
+    watch_close(&watch);
+    return exists;
+}
+
+bool site_enter(struct watch *watch, const struct folder_address *address, const char *directory)
+{
+    char key[KEY_BYTES];
     const char *word = getenv(RANKS_VARIABLE) ? getenv(RANKS_VARIABLE)
                                               : settings_text(SETTING_PVM_INDEX);
-    const uint32_t rank = word && *word ? (uint32_t)strtoul(word, nullptr, 10) : UINT32_MAX;
-    unsetenv(OPEN_RECORD_VARIABLE);
-    struct spawn_plan plan = {.path = *command, .argv = command, .environment = environ};
-    if (!watch_join(&watch, key_of(address, directory, key)))
-        return command;
-    open_record_sign_in(watch.record, rank);
-    watch_attach(&watch, &plan);
-    environ = (char **)plan.environment;
-    return (char **)plan.argv;
+    if (!watch_join(watch, write_key(address, directory, false, key)) &&
+        !watch_join(watch, write_key(address, directory, true, key)))
+        return false;
+    open_record_sign_in(watch->record,
+                        word && *word ? (uint32_t)strtoul(word, nullptr, 10) : UINT32_MAX);
+    return true;
 }
 
 /* ---- reports ---- */
 
-static void write_entry(const struct site *site, const struct open_entry *entry, struct wr *out)
+/* The length of the part of a copy's path that stands for the user's root; 0 for no copy. */
+static size_t top_length(const struct site *site)
 {
-    const char *name = open_entry_name(site->watch.record, entry);
-    wr_varint(out, strlen(name) + 1);
-    wr_bytes(out, name, strlen(name) + 1);
-    wr_varint(out, entry->flags);
-    ARRAY_EACH(moment, entry->moments, OPEN_MARKS) {
-        wr_varint(out, moment->tick);
-        wr_varint(out, moment->time_us);
-    }
-    ARRAY_EACH(tick, entry->clocks, (size_t)OPEN_CLOCKS * site->watch.record->site_count)
-        wr_varint(out, *tick);
+    const size_t length = strlen(site->directory), own = strlen(site->address->names.text);
+    return site->scene.kind == SCENE_SHARED || own > length ? 0 : length - own;
 }
 
-void site_write_report(struct site *site, struct strbuf *bytes)
+/* A path outside the directory is shared too if the copies have it, as behind a link. Returns
+ * nullptr for any other. */
+static const char *users_name(const struct site *site, const char *recorded, char name[PATH_BYTES])
+{
+    const size_t length = top_length(site);
+    if (*recorded != '/')
+        return recorded;
+    if (strncmp(recorded, site->directory, length) != 0 || recorded[length] != '/')
+        return nullptr;
+    return path_from(site->address->names.text, annex_users_path(recorded + length), name);
+}
+
+static struct path_state find_state(const char *path, const struct baseline *compared)
+{
+    const struct known *known = compared ? baseline_find_path(compared, path) : nullptr;
+    struct path_state state = path_state_read(path, known ? 0 : DIGESTED_BYTES_MAX);
+    if (known && known->size_bytes == state.size_bytes)
+        state.digest = known->digest;
+    return state;
+}
+
+static void write_state(const struct site *site, const char *recorded,
+                        const struct baseline *compared, enum report_item item, struct wr *out)
+{
+    char path[PATH_BYTES], memory[PATH_BYTES];
+    const char *name = users_name(site, recorded, memory);
+    if (!name)
+        return;
+    if (*recorded != '/')
+        recorded = path_format(path, "%s/%s", site->directory, recorded);
+    const struct path_state state = find_state(recorded, compared);
+    site_report_put_state(out, item, name, &state);
+}
+
+static void write_changes(const struct site *site, const struct baseline *compared, struct wr *out)
+{
+    char path[PATH_BYTES];
+    const struct open_record *record = site->watch.record;
+    for (const struct open_entry *entry = nullptr; (entry = open_record_next(record, entry));)
+        if (entry->flags & OPEN_ANY_CHANGE)
+            write_state(site, open_entry_name(record, entry), compared, REPORT_STATE, out);
+    WORDS_EACH(name, &compared->removed)
+        write_state(site, path_format(path, "%s%s", compared->top.text, name), compared,
+                    REPORT_FOUND, out);
+    WORDS_EACH(name, &compared->written)
+        write_state(site, path_format(path, "%s%s", compared->top.text, name), compared,
+                    REPORT_FOUND, out);
+}
+
+/* The service itself can look at the files of the user's directory. */
+static void write_uses(struct site *site, struct wr *out)
+{
+    char memory[PATH_BYTES];
+    const struct open_record *record = site->watch.record;
+    const uint32_t since = site->reported_count;
+    site->reported_count = record->change_count;
+    if (site->reported_count == since)
+        return;
+    for (const struct open_entry *entry = nullptr;
+         (entry = open_record_next_changed(record, entry, since));) {
+        const char *recorded = open_entry_name(record, entry);
+        const char *name = users_name(site, recorded, memory);
+        if (name)
+            site_report_put_use(out, name, record, entry);
+        if (entry->flags & OPEN_ANY_CHANGE && site->scene.kind != SCENE_SHARED)
+            write_state(site, recorded, nullptr, REPORT_STATE, out);
+    }
+}
+
+void site_write_report(struct site *site, bool has_ended, const struct baseline *compared,
+                       struct strbuf *bytes)
 {
     const struct open_record *record = watch_read(&site->watch);
+    struct strbuf evidence = {0};
     struct wr out = {0};
     if (!record)
         return;
-    wr_u32(&out, record->site);
-    wr_u32(&out, record->site_count);
-    wr_u32(&out, record->task_count);
-    wr_u32(&out, record->lowest_rank);
-    const bool is_complete = record->wants_hook && record->gap == OPEN_GAP_NONE;
-    wr_u8(&out, is_complete ? 1 : 0);
-    wr_u64(&out, clock_wall_us());
-    for (const struct open_entry *entry = NULL; (entry = open_record_next(record, entry));)
-        if (*open_entry_name(record, entry) != '/')
-            write_entry(site, entry, &out);
+    const uint64_t read_us = clock_wall_us();
+    if (site->witness)
+        witness_testify(site->witness, &site->scene, record, has_ended, &evidence);
+    site_report_put_head(&out, record, read_us, &evidence);
+    if (site->plan.has_order)
+        write_uses(site, &out);
+    if (site->plan.has_order && compared)
+        write_changes(site, compared, &out);
     text_add_rest(bytes, written_reader(&out));
     wr_fini(&out);
-}
-
-static int64_t read_time(uint64_t time_us)
-{
-    return (int64_t)MIN_OF(time_us, (uint64_t)INT64_MAX / 4);
-}
-
-void site_report_take(struct site_report *report, struct rd bytes, uint64_t asked_us)
-{
-    struct site_report read = {.asked_us = read_time(asked_us),
-                               .received_us = read_time(clock_wall_us())};
-    read.site = rd_u32(&bytes);
-    read.site_count = rd_u32(&bytes);
-    read.task_count = rd_u32(&bytes);
-    read.lowest_rank = rd_u32(&bytes);
-    read.is_complete = rd_u8(&bytes) != 0;
-    read.now_us = read_time(rd_u64(&bytes));
-    if (!rd_ok(&bytes) || read.site_count > OPEN_RECORD_SITES_MAX)
-        return;
-    text_add_rest(&read.uses, bytes);
-    strbuf_fini(&report->uses);
-    *report = read;
-}
-
-/* The site read its clock between our question and its answer. */
-static struct use_moment read_moment(const struct site_report *report, struct rd *in)
-{
-    const uint32_t tick = (uint32_t)rd_varint(in);
-    const int64_t age_us = report->now_us - read_time(rd_varint(in));
-    const int64_t drift_us = MAX_OF(age_us, -age_us) / DRIFT_DIVISOR;
-    return (struct use_moment){.tick = tick,
-                               .earliest_us = report->asked_us - age_us - drift_us,
-                               .latest_us = report->received_us - age_us + drift_us};
-}
-
-const char *site_report_next(const struct site_report *report, struct rd *uses,
-                             struct file_use *use, uint32_t *clocks)
-{
-    const size_t length = (size_t)rd_varint(uses);
-    const char *name = (const char *)rd_bytes(uses, length);
-    *use = (struct file_use){.site = report->site, .site_count = report->site_count};
-    use->flags = (unsigned)rd_varint(uses);
-    ARRAY_EACH(moment, use->moments, OPEN_MARKS)
-        *moment = read_moment(report, uses);
-    ARRAY_EACH(tick, clocks, (size_t)OPEN_CLOCKS * report->site_count)
-        *tick = (uint32_t)rd_varint(uses);
-    for (size_t mark = 0; mark < OPEN_CLOCKS; mark++)
-        use->moments[mark].clock = clocks + mark * report->site_count;
-    return rd_ok(uses) && length > 1 && name[length - 1] == '\0' ? name : NULL;
+    strbuf_fini(&evidence);
 }

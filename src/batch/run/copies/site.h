@@ -1,45 +1,40 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The life of a record of base/open_record.h. The service or an agent makes it for its computer,
- * the entries of the tasks find it, and its maker turns it into a report for the service. A task on
- * a computer without either of these has no record. */
+/* The record of the tasks of one computer (run/watch/watch.h). The service or an agent makes it,
+ * the entries of the tasks join it, and its maker turns it into reports for the service. */
 #ifndef RUN_COPIES_SITE_H
 #define RUN_COPIES_SITE_H
 
-#include "run/copies/stale_rule.h"
+#include "base/folder_service.h"
+#include "run/copies/site_report.h"
+#include "run/files/baseline.h"
 #include "run/protocol/copy_records.h"
+#include "run/verdict/witness.h"
 #include "run/watch/watch.h"
 
-/* Begins as zeros. */
+/* Begins as zeros. The caller sets the first four members before site_open(). */
 struct site {
+    struct site_plan plan;
+    const struct folder_address *address;
+    struct witness *witness; /* nullptr if the computer shares all her files */
+    struct scene scene;
     struct watch watch;
+    char directory[PATH_BYTES]; /* real */
+    uint32_t reported_count;    /* the record's |change_count| at the last report */
 };
 
-/* |address| is the value of FOLDER_VARIABLE, and the tasks work in |directory|. It does nothing if
- * |site| is open, or if another host on this computer has that record. */
-void site_open(struct site *site, struct site_plan plan, const char *address,
-               const char *directory);
-/* Appends the bytes of a report, or nothing without a record. */
-void site_write_report(struct site *site, struct strbuf *bytes);
+/* The tasks work in |directory|. It does nothing if |site| is open, if the plan has no record, or
+ * if another host on this computer has that record. 0, or an errno value. */
+[[nodiscard]] int site_open(struct site *site, const char *directory);
+/* Appends what is new since the last report; nothing without a record. The tasks' work |has_ended|
+ * as for witness_testify(). |compared| is the copy's baseline just after its changes were gathered,
+ * or nullptr. */
+void site_write_report(struct site *site, bool has_ended, const struct baseline *compared,
+                       struct strbuf *bytes);
 void site_close(struct site *site);
 
-/* For an entry: signs its task in, sets its variables, and returns the command to execute. */
-char **site_enter(const char *address, const char *directory, char **command);
-
-/* Begins as zeros, which mean that there is none. */
-struct site_report {
-    uint32_t site, site_count;
-    uint32_t task_count, lowest_rank;
-    bool is_complete; /* it has the opens of all these tasks */
-    int64_t now_us;   /* by the site's clock */
-    int64_t asked_us, received_us;
-    struct strbuf uses;
-};
-
-/* Replaces |report| unless |bytes| are invalid. They were asked for at |asked_us| since 1970. */
-void site_report_take(struct site_report *report, struct rd bytes, uint64_t asked_us);
-/* Takes the next file from |uses|, a reader of that member, and returns its name; NULL at the end.
- * |clocks| has room for OPEN_CLOCKS times |site_count| counters. */
-const char *site_report_next(const struct site_report *report, struct rd *uses,
-                             struct file_use *use, uint32_t *clocks);
+/* True if the service or a host's agent keeps a record for |directory| on this computer. */
+bool site_exists(const struct folder_address *address, const char *directory);
+/* For an entry: joins the record, and signs its task in. Returns false if there is none. */
+bool site_enter(struct watch *watch, const struct folder_address *address, const char *directory);
 
 #endif

@@ -1,272 +1,130 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sorts the reports by file, and words the verdicts of run/copies/stale_rule.h. */
+/* Sorts the reports by path. A later item of a site replaces its earlier one. */
 #include "run/copies/usage.h"
 
 #include "base/each.h"
 #include "base/mem.h"
-#include "os/clock.h"
-#include "publish/host_table.h"
-#include "run/options/per_host.h"
 #include "run/util/tree.h"
 
-#include <pvm3.h>
 #include <string.h>
 
-struct used_file {
-    const char *name;
-    struct file_use *uses;
-    size_t count, capacity;
-};
-
-/* ---- sites ---- */
-
-static uint32_t site_count(const struct fleet *fleet)
+struct used_path *usage_find(const struct usage *usage, const char *name)
 {
-    return (uint32_t)fleet->copies.count + 1;
+    return map_get(&usage->paths, path_key(name));
 }
 
-/* NULL for site 0. */
-static const struct host_copy *copy_of(const struct fleet *fleet, uint32_t site)
+struct used_path *usage_path(struct usage *usage, const char *name)
 {
-    return map_get(&fleet->copies, site);
+    const size_t name_bytes = strlen(name) + 1;
+    struct used_path *path = entry_make(&usage->paths, path_key(name), sizeof(*path) + name_bytes);
+    memcpy(path->name, name, name_bytes);
+    return path;
 }
 
-static const struct site_report *report_of(const struct fleet *fleet, uint32_t site)
+static size_t provide_use(struct used_path *path, uint32_t site, uint32_t place)
 {
-    return copy_of(fleet, site) ? &copy_of(fleet, site)->report : &fleet->hub.report;
+    for (size_t i = 0; i < path->count; i++)
+        if (path->uses[i].site == site)
+            return i;
+    need_memory(MEM_GROW(&path->uses, &path->capacity, path->count + 1) == 0 &&
+                MEM_GROW(&path->clocks, &path->clocks_capacity, path->count + 1) == 0);
+    path->uses[path->count] = (struct path_use){.site = site, .place = place};
+    path->clocks[path->count] = nullptr;
+    return path->count++;
 }
 
-static uint32_t place_of(const struct fleet *fleet, uint32_t site)
+/* Returns the new memory of the clocks. */
+static uint32_t *copy_clocks(struct path_use *use)
 {
-    return copy_of(fleet, site) && copy_of(fleet, site)->shared.length == 0 ? site : 0;
-}
-
-static const char *host_of(const struct fleet *fleet, uint32_t site)
-{
-    return copy_of(fleet, site) ? copy_of(fleet, site)->host : fleet->hub.host;
-}
-
-void usage_ask_sharers(struct fleet *fleet)
-{
-    struct strbuf bytes = {0};
-    const uint64_t asked_us = clock_wall_us();
-    site_write_report(&fleet->hub.site, &bytes);
-    site_report_take(&fleet->hub.report, text_reader(&bytes), asked_us);
-    strbuf_fini(&bytes);
-    FLEET_EACH(copy, fleet)
-    if (copy->shared.length > 0 && !copy->is_closing && host_copy_ask_report(copy))
-        copy->is_busy = copy->awaits_report = true;
-    fleet_serve(fleet, -1);
-}
-
-/* ---- files ---- */
-
-static void add_report(struct usage *usage, uint32_t site)
-{
-    const struct site_report *report = report_of(usage->fleet, site);
-    const size_t clocks_bytes = sizeof(uint32_t) * OPEN_CLOCKS * report->site_count;
-    struct file_use use;
-    for (struct rd uses = text_reader(&report->uses); rd_left(&uses) > 0;) {
-        uint32_t *clocks = arena_alloc(&usage->arena, clocks_bytes + 1);
-        need_memory(clocks != NULL);
-        const char *name = site_report_next(report, &uses, &use, clocks);
-        if (!name)
-            return;
-        struct used_file *file = entry_make(&usage->files, path_key(name), sizeof(*file));
-        need_memory(MEM_GROW(&file->uses, &file->capacity, file->count + 1) == 0);
-        use.place = place_of(usage->fleet, site);
-        file->name = name;
-        file->uses[file->count++] = use;
+    size_t count = 0;
+    ARRAY_EACH(moment, use->moments, OPEN_MARKS)
+        count += moment->clock ? use->site_count : 0;
+    uint32_t *clocks = allocate(count + 1, sizeof(*clocks)), *next = clocks;
+    ARRAY_EACH(moment, use->moments, OPEN_MARKS) {
+        if (!moment->clock)
+            continue;
+        moment->clock = memcpy(next, moment->clock, use->site_count * sizeof(*clocks));
+        next += use->site_count;
     }
+    return clocks;
 }
 
-void usage_open(struct usage *usage, struct fleet *fleet)
+/* The report that came soonest after a moment has the best bounds for it. */
+static void replace_use(struct used_path *path, struct path_use *use)
 {
-    uint64_t task_count = 0;
-    *usage = (struct usage){.fleet = fleet, .is_complete = fleet->hub.plan.wants_hook};
-    for (uint32_t site = 0; site < site_count(fleet); site++) {
-        const struct site_report *report = report_of(fleet, site);
-        add_report(usage, site);
-        task_count += report->task_count;
-        usage->is_complete &= report->is_complete || report->task_count == 0;
+    const size_t index = provide_use(path, use->site, use->place);
+    const struct path_use *old = &path->uses[index];
+    for (size_t mark = 0; mark < OPEN_MARKS; mark++) {
+        if (use->moments[mark].tick != old->moments[mark].tick)
+            continue;
+        use->moments[mark].earliest_us = old->moments[mark].earliest_us;
+        use->moments[mark].latest_us = old->moments[mark].latest_us;
     }
-    usage->has_unplaced = task_count < fleet->hub.task_count;
-    usage->is_complete &= !usage->has_unplaced;
+    use->flags |= old->flags;
+    use->state = old->state;
+    mem_free(path->clocks[index]);
+    path->clocks[index] = copy_clocks(use);
+    path->uses[index] = *use;
 }
 
-void usage_close(struct usage *usage)
+/* Returns false if no site of that |place| has changed the path. */
+static bool set_state(struct used_path *path, uint32_t place, const struct path_state *state)
 {
-    MAP_EACH(struct used_file, file, &usage->files)
-        mem_free(file->uses);
-    map_free_values(&usage->files);
-    arena_fini(&usage->arena);
+    bool has_changer = false;
+    ARRAY_EACH(use, path->uses, path->count) {
+        if (use->place != place || !sharing_has_changed(use))
+            continue;
+        use->state = *state;
+        has_changer = true;
+    }
+    return has_changer;
 }
 
-/* ---- stale reads ---- */
-
-static void describe_stale(const struct fleet *fleet, const char *name,
-                           const struct stale_verdict *verdict, struct strbuf *text)
+/* What lies in a renamed directory has no entries, but that directory stands for it. */
+static bool has_moved_above(const struct usage *usage, const char *name, uint32_t place)
 {
-    if (verdict->use == STALE_APPEND) {
-        text_addf(text,
-                  "%s still has its old contents, because it was emptied or removed on %s but "
-                  "appended to in a separate copy on %s. " USAGE_REMEDY,
-                  name, host_of(fleet, verdict->writer->site),
-                  host_of(fleet, verdict->reader->site), name);
+    char above[PATH_BYTES];
+    for (const char *slash = name; (slash = strchr(slash, '/')); slash++) {
+        const struct used_path *path = usage_find(
+            usage, path_format(above, "%.*s", (int)(slash - name), name));
+        for (size_t i = 0; path && i < path->count; i++)
+            if (path->uses[i].place == place &&
+                path->uses[i].flags & (OPEN_HAS_RENAMED | OPEN_HAS_REPLACED))
+                return true;
+    }
+    return false;
+}
+
+void usage_note_change(struct usage *usage, const char *name, uint32_t site, uint32_t place,
+                       const struct path_state *state)
+{
+    struct used_path *path = usage_path(usage, name);
+    if (set_state(path, place, state) || has_moved_above(usage, name, place))
         return;
-    }
-    text_addf(text,
-              "%s was %s on %s %s it had been changed on %s, and these hosts have separate copies "
-              "of the directory, so the result may be wrong. " USAGE_REMEDY,
-              name, verdict->use == STALE_MISS ? "found missing" : "read",
-              host_of(fleet, verdict->reader->site),
-              verdict->staleness == STALE_SURELY ? "after" : "either before or after",
-              host_of(fleet, verdict->writer->site), name);
+    const size_t index = provide_use(path, site, place);
+    struct path_use *use = &path->uses[index];
+    if (state->kind == PATH_ABSENT)
+        use->flags |= OPEN_EXISTED | OPEN_HAS_REMOVED;
+    else
+        use->flags |= state->kind == PATH_DIRECTORY ? OPEN_HAS_CREATED : OPEN_HAS_WRITTEN;
+    use->state = *state;
+    usage->has_news = true;
 }
 
-/* Equal lines that two hosts have appended look like one version of the file. */
-static void describe_appends(const struct fleet *fleet, const struct used_file *file,
-                             struct strbuf *text)
+void usage_take(struct usage *usage, const struct site_report *report, uint32_t place,
+                struct rd items)
 {
-    const unsigned appending = OPEN_HAS_WRITTEN | OPEN_HAS_APPENDED;
-    const struct file_use *first = NULL;
-    if (map_get_flags(&fleet->hub.origin.contested_keys, path_key(file->name)))
-        return;
-    ARRAY_EACH(use, file->uses, file->count) {
-        if ((use->flags & appending) != appending || use->moments[OPEN_REMOVED].tick)
-            continue;
-        if (first && first->place != use->place) {
-            text_addf(text,
-                      "%s got the same lines on %s and on %s, and they are stored only "
-                      "once. " USAGE_REMEDY,
-                      file->name, host_of(fleet, first->site), host_of(fleet, use->site),
-                      file->name);
-            return;
-        }
-        first = first ? first : use;
-    }
-}
-
-/* Judges the listings of the directory that holds |file|, and the walks of those above it. */
-static struct stale_verdict judge_listings(const struct usage *usage, const struct used_file *file)
-{
-    char path[PATH_BYTES];
-    bool is_parent = true;
-    for (size_t end = strlen(file->name); end-- > 0;) {
-        if (end > 0 && file->name[end - 1] != '/')
-            continue;
-        path_format(path, "%.*s.", (int)end, file->name);
-        const struct used_file *listed = map_get(&usage->files, path_key(path));
-        for (size_t i = 0; listed && i < listed->count; i++) {
-            if (!is_parent && !(listed->uses[i].flags & OPEN_HAS_WALKED))
-                continue;
-            const struct stale_verdict verdict = stale_judge_listing(&listed->uses[i], file->uses,
-                                                                     file->count);
-            if (verdict.staleness != STALE_NOT)
-                return verdict;
-        }
-        is_parent = false;
-    }
-    return (struct stale_verdict){.staleness = STALE_NOT};
-}
-
-/* Nothing tells whether the program needed the entry, so the run gets one warning. */
-static void warn_of_listing(const struct usage *usage)
-{
-    struct fleet *fleet = usage->fleet;
-    struct strbuf text = {0};
-    struct stale_verdict first = {.staleness = STALE_NOT};
-    const char *name = NULL;
-    MAP_EACH(const struct used_file, file, &usage->files) {
-        if (name && strcmp(file->name, name) > 0)
-            continue;
-        const struct stale_verdict verdict = judge_listings(usage, file);
-        if (verdict.staleness == STALE_NOT || per_host_matches(&fleet->hub.per_host, file->name))
-            continue;
-        first = verdict;
-        name = file->name;
-    }
-    if (!name)
-        return;
-    const bool is_new = first.writer->flags & OPEN_IS_NEW;
-    text_addf(&text,
-              "a directory listing on %s %s %s, which was %s in a separate copy on %s, so the "
-              "result may be wrong. " USAGE_REMEDY,
-              host_of(fleet, first.reader->site), is_new ? "lacked" : "still showed", name,
-              is_new ? "created" : "removed", host_of(fleet, first.writer->site), name);
-    hub_answer(&fleet->hub, FOLDER_DOUBT, NULL, text.text);
-    strbuf_fini(&text);
-}
-
-void usage_answer_stale(const struct usage *usage)
-{
-    struct hub *hub = &usage->fleet->hub;
-    struct strbuf text = {0};
-    size_t stale_count = 0, doubt_count = 0;
-    MAP_EACH(const struct used_file, file, &usage->files) {
-        if (file->count < 2 || per_host_matches(&hub->per_host, file->name))
-            continue;
-        const struct stale_verdict verdict = stale_judge(file->uses, file->count);
-        const bool is_sure = verdict.staleness == STALE_SURELY;
-        text_cut(&text, 0);
-        if (verdict.staleness == STALE_NOT)
-            describe_appends(usage->fleet, file, &text);
+    static uint32_t clocks[OPEN_CLOCKS * OPEN_RECORD_SITES_MAX];
+    const char *name = nullptr;
+    struct path_use use;
+    for (enum report_item item; (item = site_report_take_item(report, &items, &name, &use, clocks));
+         usage->has_news = true) {
+        use.place = place;
+        if (item == REPORT_USE)
+            replace_use(usage_path(usage, name), &use);
+        else if (item == REPORT_STATE)
+            set_state(usage_path(usage, name), place, &use.state);
         else
-            describe_stale(usage->fleet, file->name, &verdict, &text);
-        if (text.length > 0 && (is_sure ? ++stale_count : ++doubt_count) <= USAGE_TOLD_MAX)
-            hub_answer(hub, is_sure ? FOLDER_STALE : FOLDER_DOUBT, NULL, text.text);
+            usage_note_change(usage, name, report->site, place, &use.state);
     }
-    if (stale_count + doubt_count >
-        MIN_OF(stale_count, (size_t)USAGE_TOLD_MAX) + MIN_OF(doubt_count, (size_t)USAGE_TOLD_MAX))
-        hub_answer(hub, FOLDER_DOUBT, NULL, "further files were read in the same way");
-    if (stale_count == 0)
-        warn_of_listing(usage);
-    strbuf_fini(&text);
-}
-
-/* ---- authors ---- */
-
-/* Tasks in no report have rank 0 if no other task has. */
-static uint32_t lowest_rank(const struct usage *usage, uint32_t site)
-{
-    if (report_of(usage->fleet, site)->task_count > 0)
-        return report_of(usage->fleet, site)->lowest_rank;
-    for (uint32_t other = 0; other < site_count(usage->fleet); other++) {
-        const struct site_report *report = report_of(usage->fleet, other);
-        if (report->task_count > 0 && report->lowest_rank == 0)
-            return UINT32_MAX;
-    }
-    return 0;
-}
-
-struct author usage_copy_author(const struct usage *usage, const struct host_copy *copy)
-{
-    return (struct author){copy->host,
-                           lowest_rank(usage, (uint32_t)copy->arrivals.job.binding.number)};
-}
-
-static bool may_have_written(const struct usage *usage, uint32_t site, const char *name)
-{
-    const struct used_file *file = map_get(&usage->files, path_key(name));
-    const struct site_report *report = report_of(usage->fleet, site);
-    for (size_t i = 0; file && i < file->count; i++) {
-        if (file->uses[i].site == site && file->uses[i].flags & OPEN_HAS_WRITTEN)
-            return true;
-    }
-    return report->task_count > 0 && !report->is_complete;
-}
-
-struct author usage_home_author(const struct usage *usage, const char *name)
-{
-    const struct fleet *fleet = usage->fleet;
-    struct author author = {0};
-    for (uint32_t site = 0; site < site_count(fleet); site++) {
-        if (place_of(fleet, site) == 0 && may_have_written(usage, site, name) &&
-            (!author.host || lowest_rank(usage, site) < author.rank))
-            author = (struct author){host_of(fleet, site), lowest_rank(usage, site)};
-    }
-    FLEET_EACH(copy, fleet)
-    if (!author.host && usage->has_unplaced && copy->shared.length > 0)
-        author = usage_copy_author(usage, copy);
-    return author;
 }

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "os/inventory.h"
+#include "run/copies/sharing.h"
 #include "run/options/per_host.h"
 #include "run/util/tree.h"
 #include "system/descriptors.h"
@@ -17,6 +18,12 @@
 
 enum { NAMED_MAX = 4 };
 
+/* The tasks of one host that have written a file. */
+struct author {
+    const char *host; /* NULL = none has */
+    uint32_t rank;    /* their lowest; UINT32_MAX = unknown */
+};
+
 struct version {
     struct author author; /* without a host if the user has written it */
     uint64_t number;      /* of its copy, or 0 */
@@ -27,12 +34,37 @@ struct version {
 
 /* The first version has the name, and the others follow by rank. */
 struct versions {
-    const struct usage *usage;
+    struct fleet *fleet;
     struct origin *origin;
     const char *name;
     struct version *items;
     size_t count, capacity;
 };
+
+/* ---- their authors ---- */
+
+static bool may_have_written(const struct fleet *fleet, uint32_t site, const char *name)
+{
+    const struct used_path *path = usage_find(&fleet->hub.usage, name);
+    const struct site_report *report = fleet_report_of(fleet, site);
+    for (size_t i = 0; path && i < path->count; i++)
+        if (path->uses[i].site == site && path->uses[i].flags & OPEN_HAS_WRITTEN)
+            return true;
+    return report->task_count > 0 && (report->gap || !report->is_hooked);
+}
+
+/* In a copy the author is known. In the directory itself, unwatched tasks are suspected. */
+static struct author find_author(const struct fleet *fleet, uint32_t place, const char *name)
+{
+    struct author author = {place ? fleet_host_of(fleet, place) : NULL, UINT32_MAX};
+    for (uint32_t site = 0; site <= fleet->copies.count; site++) {
+        const struct site_report *report = fleet_report_of(fleet, site);
+        if (fleet_place_of(fleet, site) == place && report->task_count > 0 &&
+            (place || may_have_written(fleet, site, name)) && report->lowest_rank <= author.rank)
+            author = (struct author){fleet_host_of(fleet, site), report->lowest_rank};
+    }
+    return author;
+}
 
 /* ---- finding them ---- */
 
@@ -66,13 +98,13 @@ static int compare_ranks(const void *left, const void *right)
 }
 
 /* Finds none if the name itself has gone. Free |items| afterwards. */
-static struct versions find_versions(const struct usage *usage, const char *name)
+static struct versions find_versions(struct fleet *fleet, const char *name)
 {
-    struct versions versions = {.usage = usage, .origin = &usage->fleet->hub.origin, .name = name};
+    struct versions versions = {.fleet = fleet, .origin = &fleet->hub.origin, .name = name};
     if (!add_version(&versions, name))
         return versions;
-    offer_author(versions.items, usage_home_author(usage, name), 0);
-    FLEET_EACH(copy, usage->fleet)
+    offer_author(versions.items, find_author(fleet, 0, name), 0);
+    FLEET_EACH(copy, fleet)
     {
         const char *path = arrivals_path_of(&copy->arrivals, name);
         if (!path)
@@ -80,8 +112,7 @@ static struct versions find_versions(const struct usage *usage, const char *name
         struct version *version = str_equal(path, name) ? versions.items
                                                         : add_version(&versions, path);
         if (version)
-            offer_author(version, usage_copy_author(usage, copy),
-                         copy->arrivals.job.binding.number);
+            offer_author(version, find_author(fleet, copy->number, name), copy->number);
     }
     qsort(versions.items + 1, versions.count - 1, sizeof(*versions.items), compare_ranks);
     return versions;
@@ -93,32 +124,19 @@ static bool is_repeat(const struct version *version, const struct version *of)
            digest_is_known(of->digest);
 }
 
-static void warn_of_piece(struct hub *hub, const char *name)
+void versions_answer_pieces(struct fleet *fleet)
 {
-    struct strbuf text = {0};
-    text_addf(&text,
-              "several hosts write %s, so the job cannot resume from a checkpoint. " USAGE_REMEDY,
-              name, name);
-    hub_answer(hub, FOLDER_DOUBT, NULL, text.text);
-    strbuf_fini(&text);
-}
-
-void versions_answer_pieces(const struct usage *usage)
-{
-    struct hub *hub = &usage->fleet->hub;
-    size_t told_count = 0;
+    struct hub *hub = &fleet->hub;
     WORDS_EACH(name, &hub->origin.contested) {
         if (per_host_matches(&hub->per_host, name))
             continue;
-        const struct versions versions = find_versions(usage, name);
+        const struct versions versions = find_versions(fleet, name);
         for (size_t i = 1; i < versions.count; i++) {
             const struct version *first = versions.items, *other = &versions.items[i];
             if (other->size_bytes == 0 || is_repeat(other, first) ||
                 (!first->author.host && first->size_bytes > 0))
                 continue;
             hub_answer(hub, FOLDER_PIECE, NULL, name);
-            if (first->size_bytes > 0 && ++told_count <= USAGE_TOLD_MAX)
-                warn_of_piece(hub, name);
         }
         mem_free(versions.items);
     }
@@ -202,13 +220,20 @@ static void give_name_to_lowest(struct versions *versions)
 static void tell_of_edit(const struct versions *versions)
 {
     const struct version *other = versions->items + 1;
-    display_say(&versions->origin->display,
-                "%s has changed both here and on %s, whose version is stored as %s; merge the two",
-                versions->name, other->author.host, other->path);
+    struct strbuf text = {0};
+    text_addf(&text,
+              "%s has changed both here and on %s, whose version is stored as %s; merge the two",
+              versions->name, other->author.host, other->path);
+    if (per_host_matches(&versions->fleet->hub.per_host, versions->name) ||
+        !versions->fleet->hub.judge)
+        display_say(&versions->origin->display, "%s", text.text);
+    else
+        hub_answer(&versions->fleet->hub, FOLDER_VERDICT, NULL, text.text);
+    strbuf_fini(&text);
 }
 
-static void answer_several(const struct versions *versions, const struct version *first,
-                           size_t count)
+static void condemn_several(const struct versions *versions, const struct version *first,
+                            size_t count)
 {
     struct strbuf text = {0};
     text_addf(&text, "%s was written on several hosts with different contents: the version of",
@@ -218,19 +243,17 @@ static void answer_several(const struct versions *versions, const struct version
                   first[i].path);
     if (count > NAMED_MAX)
         text_addf(&text, ", and %zu more are beside them", count - NAMED_MAX);
-    text_addf(&text, ". " USAGE_REMEDY, versions->name);
-    hub_answer(&versions->usage->fleet->hub, FOLDER_SEVERAL, NULL, text.text);
+    sharing_condemn(versions->fleet, versions->name, text.text);
     strbuf_fini(&text);
 }
 
 /* After an abort the files are those of a checkpoint, and stay where they are. */
-void versions_settle(const struct usage *usage)
+void versions_settle(struct fleet *fleet)
 {
-    struct hub *hub = &usage->fleet->hub;
+    struct hub *hub = &fleet->hub;
     struct strbuf error = {0};
-    size_t told_count = 0;
     WORDS_EACH(name, &hub->origin.contested) {
-        struct versions versions = find_versions(usage, name);
+        struct versions versions = find_versions(fleet, name);
         drop_needless(&versions);
         fill_empty_name(&versions);
         drop_needless(&versions);
@@ -241,13 +264,10 @@ void versions_settle(const struct usage *usage)
             tell_of_edit(&versions);
         if (versions.count > first + 1 && !per_host_matches(&hub->per_host, name)) {
             hub_answer(hub, FOLDER_PIECE, NULL, name);
-            if (++told_count <= USAGE_TOLD_MAX)
-                answer_several(&versions, versions.items + first, versions.count - first);
+            condemn_several(&versions, versions.items + first, versions.count - first);
         }
         mem_free(versions.items);
     }
-    if (told_count > USAGE_TOLD_MAX)
-        hub_answer(hub, FOLDER_SEVERAL, NULL, "further files were written in the same way");
     if (hub->origin.syncs.paths.length > 0)
         sync_batch_commit(&hub->origin.syncs, &error);
     if (error.length > 0)

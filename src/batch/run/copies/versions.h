@@ -5,12 +5,12 @@
 #ifndef RUN_COPIES_VERSIONS_H
 #define RUN_COPIES_VERSIONS_H
 
-#include "run/copies/usage.h"
+#include "run/copies/fleet.h"
 
 /* At a checkpoint: answers with FOLDER_PIECE for each name that does not have the whole file. */
-void versions_answer_pieces(const struct usage *usage);
+void versions_answer_pieces(struct fleet *fleet);
 /* At the end: gives each name to the host of the lowest rank, removes empty and repeated versions,
- * and answers with FOLDER_SEVERAL and FOLDER_PIECE if different ones remain. */
-void versions_settle(const struct usage *usage);
+ * and gives a verdict (run/copies/sharing.h) and FOLDER_PIECE if different ones remain. */
+void versions_settle(struct fleet *fleet);
 
 #endif

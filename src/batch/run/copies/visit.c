@@ -8,6 +8,7 @@
 #include "os/revalidate.h"
 #include "run/copies/agent.h"
 #include "run/copies/part.h"
+#include "run/copies/site.h"
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
@@ -98,6 +99,20 @@ static bool is_visible(const char *path)
     return access(path, X_OK) == 0;
 }
 
+/* A node needs an agent if it does not see the |place| of its host, or must keep a record. */
+static bool needs_own_agent(const struct folder_address *address, struct copy_wish *wish,
+                            const char *place)
+{
+    const bool is_source = wish->sees_source && !strstr(place, FOLDER_COPY_TOP "/");
+    if (wish->computer)
+        return false;
+    if (!is_visible(place))
+        return true;
+    wish->sees_copy = !is_source;
+    return wish->is_on_node && !site_exists(address, place) &&
+           address->watching >= (is_source ? FOLDER_WATCHES_ALL : FOLDER_WATCHES_COPIES);
+}
+
 static enum visit_outcome find_place(struct folder_address *address, struct copy_wish *wish,
                                      char text[PATH_BYTES])
 {
@@ -110,10 +125,12 @@ static enum visit_outcome find_place(struct folder_address *address, struct copy
                 return VISIT_PLACE;
             break;
         case COPY_PLACE:
-            if (wish->computer || is_visible(text))
-                return VISIT_PLACE;
+            if (!needs_own_agent(address, wish, text))
+                return answer.number ? VISIT_MOUNT : VISIT_PLACE;
             wish->computer = computer_identity();
             break;
+        case COPY_WAIVED:
+            return VISIT_WAIVED;
         case COPY_BECOME:
             return VISIT_AGAIN;
         default:
@@ -131,7 +148,8 @@ int visit_main(const char *pid)
     const char *value = getenv(FOLDER_VARIABLE);
     if (!folder_address_parse(&address, value))
         return EXIT_TROUBLE;
-    struct copy_wish wish = {.address_key = path_key(value),
+    struct copy_wish wish = {.address_key = folder_address_key(&address),
+                             .sees_source = !address.job && part_find_source(&address, text),
                              .pid = (uint32_t)strtoul(pid, NULL, 10),
                              .is_watched = getenv(FOLDER_WATCHED) != NULL,
                              .is_on_node = settings_text(SETTING_PVMAGENT) != NULL};

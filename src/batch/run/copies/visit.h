@@ -11,6 +11,8 @@
 
 enum visit_outcome {
     VISIT_PLACE = 'P',   /* the text is the directory */
+    VISIT_MOUNT = 'M',   /* the same, which the task must see at the user's path */
+    VISIT_WAIVED = 'W',  /* the task stays where its daemon has started it */
     VISIT_REFUSED = 'R', /* it is the cause */
     VISIT_ENDED = 'E',   /* there is no such service */
     VISIT_AGAIN = 'A'    /* only from the visitor */

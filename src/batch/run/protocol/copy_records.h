@@ -6,7 +6,7 @@
  * An agent and its service take turns:
  *
  *     to the agent                                  its answer
- *     COPY_BEGIN                                    COPY_PLACE, or RECORD_UNFIT
+ *     COPY_BEGIN                                    COPY_PLACE, COPY_WAIVED, or RECORD_UNFIT
  *     RECORD_MIRROR: run/mirror/messages.h          RECORD_MIRROR, or RECORD_UNFIT
  *     RECORD_CHECK                                  COPY_READY, COPY_AGAIN or RECORD_UNFIT
  *     COPY_RECALL                                   the changed files, COPY_RECALLED
@@ -27,9 +27,12 @@ enum { TAG_COPY_WANTED = 64 };
 
 enum {
     /* To an entry, like RECORD_UNFIT. */
-    COPY_PLACE = 128, /* -; the copy. From an agent: the user's very folder, if it sees that. */
-    COPY_ELSEWHERE,   /* the tid of the service, from the worker of a job */
-    COPY_BECOME,      /* the asker is to be the agent of its computer */
+    /* 1 if the task must see it at the user's path; the directory. From an agent: 1 if the host
+     * has its own version of the user's folder; the directory, if the agent needs no copy. */
+    COPY_PLACE = 128,
+    COPY_WAIVED,    /* also from an agent: -; the directory that wd= names */
+    COPY_ELSEWHERE, /* the tid of the service, from the worker of a job */
+    COPY_BECOME,    /* the asker is to be the agent of its computer */
     /* To an agent. */
     COPY_BEGIN,  /* -; word list: FOLDER_VARIABLE, and the tasks' arguments */
     COPY_GONE,   /* -; word list: the names that the next folder removes */
@@ -39,10 +42,9 @@ enum {
     COPY_STORED, /* all that was recalled is on the user's disk */
     COPY_LIST,
     COPY_USER, /* the pid of a task in a node's own copy, or of one that is not watched */
-    COPY_QUIT,
+    COPY_QUIT, /* 1 if the copy is to be removed with its changes */
     /* From an agent. */
-    COPY_READY,    /* -; the path of the copy */
-    COPY_HAS_OWN,  /* absolute paths lead to a folder of that host */
+    COPY_READY,    /* as COPY_PLACE to an entry */
     COPY_AGAIN,    /* files have changed on their way */
     COPY_RECALLED, /* 1 if the copy is damaged; what has failed */
     COPY_NAME,     /* enum folder_answer; a name */
@@ -55,7 +57,11 @@ enum {
     COPY_SEND_HELD,
     /* See run/copies/site.h. */
     COPY_RECORD, /* to an agent, before COPY_BEGIN: -; its struct site_plan */
-    COPY_REPORT, /* from an agent: -; the report of its site */
+    COPY_BRIEF,  /* likewise: -; that of run/verdict/judge.h */
+    COPY_INSIDE, /* likewise, to a node: 1 if it is bare; its host's copy, in which it works */
+    /* The time of the question; "1" if the work has ended. From an agent, also with each recall:
+     * that of the last question; the report of its site. */
+    COPY_REPORT,
     /* See run/copies/first_change.h. */
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
     COPY_CHANGED,
@@ -75,14 +81,22 @@ enum recall_flag {
 struct site_plan {
     uint32_t site, site_count; /* a count of 0 means no record */
     bool wants_hook;
+    bool has_order; /* the reports have the uses of paths */
+    bool is_of_node;
+    bool has_same_path;
+    bool shares_home;
+    bool is_away;         /* the service's computer is not the user's */
+    bool is_apart;        /* nothing proves that the host shares the folder, whatever it sees */
+    bool may_use_project; /* wd= may name the host's own version of the folder */
 };
 
 struct copy_wish {
-    uint64_t address_key; /* path_key() of FOLDER_VARIABLE */
-    uint64_t computer;    /* its identity, if it does not see its host's copy; else 0 */
+    uint64_t address_key; /* folder_address_key() */
+    uint64_t computer;    /* its identity, if it needs an agent of its own; else 0 */
     uint32_t pid;
     bool is_watched; /* FOLDER_WATCHED */
     bool is_on_node;
+    bool sees_source, sees_copy; /* the user's very folder; the copy of its host */
 };
 
 /* Returns a PVM status. */

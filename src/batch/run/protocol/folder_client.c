@@ -113,6 +113,14 @@ const char *folder_answer_find(const struct strbuf *answer, enum folder_answer c
     return "";
 }
 
+const char *folder_answer_problem(const char *word)
+{
+    if (*word == FOLDER_FAILURE || *word == FOLDER_VERDICT)
+        return word + 1;
+    const char *end = *word == FOLDER_UNFIT ? strchr(word, *FOLDER_SEPARATOR) : nullptr;
+    return end ? end + 1 : nullptr;
+}
+
 void folder_answer_table(const struct strbuf *answer, struct strbuf *table)
 {
     WORDS_EACH(word, answer)

@@ -29,6 +29,8 @@ void folder_client_execute_self(char **words);
 
 /* The text of the first word with this |code|, or "". */
 const char *folder_answer_find(const struct strbuf *answer, enum folder_answer code);
+/* The message of a |word| of an answer that is a failure or a bad verdict; else nullptr. */
+const char *folder_answer_problem(const char *word);
 /* Appends the table of base/owner.h. */
 void folder_answer_table(const struct strbuf *answer, struct strbuf *table);
 

@@ -177,6 +177,8 @@ static void look_at_host(struct daemon *daemon, uint64_t ticket)
         report_text(&text, "python", daemon->config->python);
     if (daemon->config->site.setup)
         report_number(&text, "setup", 1);
+    if (daemon->tasks.has_directory)
+        report_number(&text, "has_wd", 1);
     if (rank_libraries_exist())
         report_number(&text, "mpi", 1);
     report_settings(daemon->config, &text);

@@ -134,6 +134,8 @@ static void add_run_options(const struct launch *launch, struct strbuf *words)
         words_add(words, "--same-path");
     WORDS_EACH(path, &launch->read_only)
         text_addf(words, "--read-only=%s%c", path, 0);
+    WORDS_EACH(pattern, &launch->per_host)
+        text_addf(words, "--per-host=%s%c", pattern, 0);
     if (!job_hosts_name_others(&launch->hosts))
         return;
     WORDS_EACH(path, &launch->hosts.paths)

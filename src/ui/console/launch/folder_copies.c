@@ -2,22 +2,37 @@
 /* The tasks get the table of the present hosts too, by which daemons find a relative program. */
 #include "console/launch/folder_copies.h"
 
+#include "base/checkpoint.h"
+#include "base/each.h"
 #include "base/hash.h"
+#include "base/program.h"
 #include "console/commands/cmds.h"
 #include "console/common/out.h"
 #include "console/launch/detach.h"
 #include "console/launch/shared_files.h"
 #include "run/protocol/host_marks.h"
 #include "run/protocol/folder_client.h"
+#include "system/clock.h"
+#include "system/file.h"
 #include "system/folder_mark.h"
 
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+/* The pause between two requests for a verdict doubles. */
+enum { PAUSE_MS_MIN = 250, PAUSE_MS_MAX = 2000 };
+
 static struct folder_client client;
+static bool needs_service;
+static struct {
+    bool is_asked; /* the answer is still to be read */
+    int64_t due_ms, pause_ms;
+} verdict;
 static struct strbuf results; /* word list: the names that have come back */
 static struct map result_keys;
+static struct strbuf failures; /* the answer to "judge" that had one */
 
 static void note_results(const struct strbuf *answer)
 {
@@ -37,14 +52,46 @@ static void explain_failures(struct strbuf *answer)
     strbuf_fini(answer);
 }
 
+static void read_verdict(void)
+{
+    struct strbuf answer = {0};
+    if (!verdict.is_asked)
+        return;
+    const bool lives = folder_client_read(&client, &answer);
+    shared_files_take(&answer);
+    note_results(&answer);
+    verdict.is_asked = false;
+    verdict.pause_ms = MIN_OF(2 * verdict.pause_ms, (int64_t)PAUSE_MS_MAX);
+    verdict.due_ms = clock_monotonic_ms() + verdict.pause_ms;
+    if (!lives)
+        text_append(&failures, &answer);
+    strbuf_fini(&answer);
+}
+
+bool folder_copies_check(void)
+{
+    if (!client.pid)
+        return true;
+    if (verdict.is_asked && poll(&(struct pollfd){.fd = client.fd, .events = POLLIN}, 1, 0) > 0)
+        read_verdict();
+    if (!verdict.is_asked && failures.length == 0 && clock_monotonic_ms() >= verdict.due_ms) {
+        folder_client_send(&client, "judge");
+        verdict.is_asked = true;
+    }
+    return !*shared_files_fault() && failures.length == 0;
+}
+
 static bool ask_copies(const char *request, struct strbuf *error)
 {
     struct strbuf answer = {0};
+    read_verdict();
     if (str_equal(request, "store"))
         detach_lock_folder(true);
-    const bool is_done = folder_client_ask(&client, request, &answer);
-    if (!is_done)
+    if (!*shared_files_fault() && !folder_client_ask(&client, request, &answer))
         text_fail(error, "%s", folder_answer_find(&answer, FOLDER_FAILURE));
+    if (!shared_files_take(&answer))
+        text_fail(error, "its results may be wrong");
+    const bool is_done = !*shared_files_fault() && !*folder_answer_find(&answer, FOLDER_FAILURE);
     if (is_done && str_equal(request, "store"))
         shared_files_note_checkpoint(&answer);
     note_results(&answer);
@@ -66,12 +113,28 @@ static bool can_pass_folder_on(void)
 
 void folder_copies_prepare(struct launch *launch)
 {
-    if (launch->copies_folder || launch->checkpoint.folder || !can_pass_folder_on())
+    char here[PATH_BYTES];
+    const bool passes_on = !launch->copies_folder && !launch->checkpoint.folder &&
+                           can_pass_folder_on();
+    if (!passes_on)
         unsetenv(FOLDER_VARIABLE);
-    if (!launch->copies_folder)
+    needs_service = launch->copies_folder ||
+                    (!passes_on && !launch->has_ranks && getcwd(here, sizeof(here)));
+    launch->checkpoint.returned = &results;
+    if (launch->copies_folder)
+        launch->checkpoint.ask_copies = ask_copies;
+}
+
+/* Without --copy-folder, checkpoints wait for files only if some host needs a directory. */
+static void hold_for_copies(struct launch *launch)
+{
+    struct strbuf value = {0};
+    if (!launch->saver || launch->checkpoint.ask_copies)
         return;
     launch->checkpoint.ask_copies = ask_copies;
-    launch->checkpoint.returned = &results;
+    text_addf(&value, "%s" CHECKPOINT_HOLDS, getenv(CHECKPOINT_VARIABLE));
+    need_memory(setenv(CHECKPOINT_VARIABLE, value.text, 1) == 0);
+    strbuf_fini(&value);
 }
 
 static void execute_service(char **words)
@@ -79,9 +142,21 @@ static void execute_service(char **words)
     helper_exec(0, NULL, (int)str_list_length((const char *const *)words), words);
 }
 
+/* A program in the folder is named relatively, because it needs no --same-path. */
+static void add_command(const struct launch_part *part, struct strbuf *words)
+{
+    char here[PATH_BYTES];
+    const bool is_here = getcwd(here, sizeof(here)) && path_lies_in(part->program, here);
+    text_addf(words, "%s%s%c", is_here ? "." : "", part->program + (is_here ? strlen(here) : 0), 0);
+    for (char **word = part->argv; *word; word++)
+        words_add(words, *word);
+}
+
 static bool start_service(const struct launch *launch, struct strbuf *answer)
 {
     struct strbuf options = {0};
+    if (!launch->copies_folder)
+        words_add(&options, "--named-only");
     if (launch->has_same_path)
         words_add(&options, "--same-path");
     WORDS_EACH(path, &launch->read_only) {
@@ -103,13 +178,10 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--leave-out");
         text_addf(&options, "%s/" STORE_NAME "%c", launch->checkpoint.folder, 0);
     }
-    /* The results so far are no inputs: members here continue them. */
-    if (launch->has_loss || (launch->saver && saver_has_checkpoint(launch->saver)))
-        words_add(&options, "--no-edits");
     shared_files_add_options(&options);
     words_add(&options, "--");
-    for (char **word = launch->parts->argv; *word; word++)
-        words_add(&options, *word);
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        add_command(part, &options);
     const bool is_started = folder_client_start(&client, &options, execute_service, answer);
     strbuf_fini(&options);
     return is_started;
@@ -136,15 +208,22 @@ bool folder_copies_open(struct launch *launch)
     struct strbuf request = {0}, answer = {0};
     if (!shared_files_allow_resume())
         return false;
-    if (!launch->copies_folder)
+    if (!needs_service)
         return true;
     detach_tell_backups();
     detach_lock_folder(false);
     text_addf(&request, "prepare%s", strbuf_text(&launch->rank_hosts));
     if (!launch->has_ranks)
         host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
-    const bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer) &&
-                          folder_client_ask(&client, request.text, &answer);
+    bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer);
+    if (is_ready) {
+        text_cut(&answer, 0);
+        is_ready = folder_client_ask(&client, request.text, &answer);
+    }
+    if (is_ready && *folder_answer_find(&answer, FOLDER_APART))
+        hold_for_copies(launch);
+    verdict.pause_ms = PAUSE_MS_MIN;
+    verdict.due_ms = clock_monotonic_ms() + PAUSE_MS_MIN;
     if (is_ready) {
         folder_answer_table(&answer, &launch->folders);
         need_memory(setenv(FOLDER_VARIABLE, folder_answer_find(&answer, FOLDER_VALUE), 1) == 0);
@@ -163,12 +242,14 @@ bool folder_copies_open(struct launch *launch)
 bool folder_copies_add_host(struct launch *launch, const char *name)
 {
     struct strbuf entry = {0}, request = {0}, answer = {0};
+    read_verdict();
     text_addf(&entry, FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, name);
     text_addf(&request, "prepare %s", name);
     const bool is_ready = !launch->copies_folder ||
                           strstr(strbuf_text(&launch->folders), entry.text) ||
                           folder_client_ask(&client, request.text, &answer);
     folder_answer_table(&answer, &launch->folders);
+    shared_files_take(&answer);
     explain_failures(&answer);
     strbuf_fini(&entry);
     strbuf_fini(&request);
@@ -187,6 +268,8 @@ bool folder_copies_close(struct launch *launch, int status)
     struct strbuf answer = {0};
     if (!client.pid)
         return true;
+    if (!launch->is_cut_off)
+        read_verdict();
     detach_lock_folder(true);
     str_format(request, sizeof(request), "%s%s",
                were_members_killed(launch, status) ? "abort" : "end", launch->has_loss ? "" : " *");
@@ -195,11 +278,13 @@ bool folder_copies_close(struct launch *launch, int status)
     if (!launch->is_cut_off)
         folder_client_close(&client);
     note_results(&answer);
-    const bool is_sound = launch->is_cut_off || shared_files_judge(&answer, status);
-    explain_failures(&answer);
-    if (!is_whole)
-        out_explain("not all files of --copy-folder have come back");
+    const bool is_sound = launch->is_cut_off || shared_files_end(&answer, status);
+    const bool has_failed = failures.length > 0;
+    explain_failures(is_whole ? &failures : &answer);
+    strbuf_fini(&answer);
+    if (!is_whole && (launch->copies_folder || !launch->is_cut_off))
+        out_explain("not all files of the tasks have come back");
     strbuf_fini(&launch->folders);
     unsetenv(FOLDER_VARIABLE);
-    return is_whole && is_sound;
+    return is_whole && is_sound && !has_failed;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* --copy-folder: each start of the tasks has a service of its own (base/folder_service.h). So at a
- * restart the files come back, are taken back to the commit here, and go out again. The calls
- * block, do nothing without the option, and return false after printing the cause. */
+/* The directories of the tasks on hosts that do not share the user's. Each start of the tasks has a
+ * service of its own (base/folder_service.h). So at a restart the files come back, are taken back
+ * to the commit here, and go out again. The calls return false after printing the cause. */
 #ifndef CONSOLE_LAUNCH_FOLDER_COPIES_H
 #define CONSOLE_LAUNCH_FOLDER_COPIES_H
 
@@ -9,10 +9,13 @@
 
 /* Call it before the checkpoint is opened. */
 void folder_copies_prepare(struct launch *launch);
-/* Gives each present host a copy unless it shares the folder, and sets |launch->folders|. */
+/* With --copy-folder, gives each present host a copy unless it shares the folder, and sets
+ * |launch->folders|. Otherwise a host gets its directory when its first task starts. */
 bool folder_copies_open(struct launch *launch);
 /* The same for the host |name|, on which tasks are to start while others run. */
 bool folder_copies_add_host(struct launch *launch, const char *name);
+/* Call it often while the tasks run; it alone does not block. False after a bad verdict. */
+bool folder_copies_check(void);
 /* Brings the changes back, when the tasks have ended with |status|. A lost copy is no failure if
  * the job restarts. Files that the tasks have shared may be one: console/launch/shared_files.h. */
 bool folder_copies_close(struct launch *launch, int status);

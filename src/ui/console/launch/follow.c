@@ -19,9 +19,9 @@
 #include "console/launch/allocations.h"
 #include "console/launch/catch.h"
 #include "console/launch/detach.h"
+#include "console/launch/folder_copies.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
-#include "console/launch/own_folders.h"
 #include "console/launch/owned.h"
 #include "console/launch/ranks.h"
 #include "console/launch/stuck.h"
@@ -368,9 +368,11 @@ static bool is_hopeless(struct follower *follower)
         out_explain("no memory to follow the tasks, so they are ended");
         return true;
     }
+    if (!folder_copies_check())
+        return true;
     if (ending == LAUNCH_END_NEVER)
         return false;
-    if (owned->has_met_orphan)
+    if (owned->has_met_stranger)
         return true;
     if (owned->verdict.culprit_status && ending == LAUNCH_END_AT_ONCE) {
         out_explain("%s has failed, so all other %s are ended", owned->verdict.culprit,
@@ -464,8 +466,6 @@ static int run_loop(struct follower *follower)
         serve_signals(follower);
         check_tasks(follower);
         const int count = take_messages(follower);
-        if (count > 0)
-            own_folders_compare(&follower->owned, follower->launch);
         ranks_check(follower->ranks);
         send_input(follower);
         if (count < 0 || poll_sources(follower, count == 0) < 0)
@@ -509,10 +509,10 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
     if (*owned->stop_reason && !owned->verdict.status && !launch->end_signal &&
         !launch->taken.end.cause)
         out_explain("%s", owned->stop_reason);
-    if (*owned->stop_reason || launch->has_loss || owned->has_met_orphan)
+    if (*owned->stop_reason || launch->has_loss || owned->has_met_stranger)
         follower.has_failed = true;
     launch->has_loss &= !is_lost && !owned->is_halted && !launch->end_signal &&
-                        !owned->has_met_orphan;
+                        !owned->has_met_stranger;
     const bool is_whole = !is_lost && !follower.has_failed && !owned->has_lost && !has_lost_output;
     if (owned->verdict.status)
         return owned->verdict.status;

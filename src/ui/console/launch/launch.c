@@ -50,6 +50,9 @@ bool launch_parse(struct launch *launch, char **words)
     struct launch_part part = {0};
     bool is_certain = false;
     words = launch_take_options(&read, words, &is_certain);
+    read.has_plain_arguments = is_certain && *words && str_equal(*words, "--");
+    if (read.has_plain_arguments)
+        words++;
     if (!read.detaches)
         strbuf_fini(&read.job_options);
     if (!is_certain && !read.count && (**words == '-' || !getenv("SLURM_JOB_ID")))
@@ -105,18 +108,23 @@ static bool open_input(const struct launch *launch)
     return fd >= 0 && (launch->detaches || dup2(fd, STDIN_FILENO) >= 0) && close(fd) == 0;
 }
 
-/* mpirun reads a colon as the start of a further program. */
-static void warn_of_colon(const struct launch_part *part)
+/* mpirun reads a colon as the start of a further program. The user's computer has checked the job
+ * of --detach. */
+static bool check_colons(const struct launch *launch)
 {
-    for (char **word = part->argv; *word && word[1]; word++) {
+    if (launch->has_ranks || launch->has_plain_arguments || launch->hosts.users_host)
+        return true;
+    for (char **word = launch->parts->argv; *word && word[1]; word++) {
         if (str_equal(*word, ":") &&
             (launch_count_in(word + 1) || (strchr(word[1], '/') && file_is_program(word[1])))) {
-            out_explain("only %s is started, with \":\" and the rest as its arguments; let it "
-                        "spawn the other program, or choose by PVM_INDEX in a script",
-                        part->program);
-            return;
+            out_explain("only `pvm mpirun` starts a further program after \":\"; let %s spawn it, "
+                        "or choose by PVM_INDEX in a script. If these words are its arguments, "
+                        "write -- before the program",
+                        launch->parts->program);
+            return false;
         }
     }
+    return true;
 }
 
 void launch_explain_option(const char *word)
@@ -180,7 +188,8 @@ bool launch_prepare(struct launch *launch)
     fill_closed_streams();
     /* With a count the words are the program's, and the explanation is a warning. */
     if (!request_check(&launch->checkpoint, launch->policy.may_rerun) ||
-        (launch_explain_inputs(launch->parts->argv) && !has_count) || !check_programs(launch))
+        (launch_explain_inputs(launch->parts->argv) && !has_count) || !check_programs(launch) ||
+        !check_colons(launch))
         return false;
     if (!pvmi_spawn_with)
         out_explain("this command needs the library of this PVM; see `ldd` and LD_LIBRARY_PATH");
@@ -359,7 +368,7 @@ int launch_run(struct console *console, struct launch *launch)
     ARRAY_EACH(part, launch->parts, launch->part_count)
         text_append(&part->variables, &launch->variables);
     const int count = count_tasks(console, launch);
-    shared_files_begin(launch, count);
+    shared_files_begin(launch);
     if (!count)
         return 1;
     /* The tasks of a test must not change the hosts' real files. */
@@ -368,10 +377,8 @@ int launch_run(struct console *console, struct launch *launch)
     if (!open_saver(launch, count))
         return 1;
     warn_of_cgroup(console);
-    if (!launch->has_ranks) {
-        warn_of_colon(launch->parts);
+    if (!launch->has_ranks)
         paths_warn_of_hidden(launch->parts->argv[-1]);
-    }
     int *tids = allocate((size_t)count, sizeof(*tids));
     pvmi_keep_arrived(true);
     int status = run_until_done(console, launch, count, tids);

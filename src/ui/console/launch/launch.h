@@ -27,7 +27,6 @@ struct launch_policy {
     bool blames_first;       /* later failures are effects of the first, and do not count */
     bool replaces_nobody;    /* the loss of a member ends its team */
     bool may_rerun;          /* --restart needs no checkpoint: launch_reruns() */
-    bool needs_single_files; /* it is a failure if tasks share a file between copies */
     bool ends_with_console;  /* the tasks are killed if it is, or if its host is lost */
 };
 
@@ -78,7 +77,6 @@ struct launch {
     struct launch_trial trial;
     struct saver *saver;   /* while the tasks run; NULL without --checkpoint */
     struct map used_hosts; /* the tids of the daemons that have had a task */
-    size_t compared_count; /* the first so many: console/launch/own_folders.h */
     bool always_copies;    /* --copy */
     bool copies_folder, has_same_path;
     bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
@@ -87,6 +85,7 @@ struct launch {
     struct strbuf folders;   /* then the table in the record of the owner */
     struct strbuf input;     /* read from standard input; under --restart all so far */
     int rerun_count;
+    bool has_plain_arguments; /* "--" stands before the program */
     bool has_labels;
     bool has_tags;        /* the labels are those of Open MPI */
     bool has_read_input;  /* up to its end */

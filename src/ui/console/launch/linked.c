@@ -34,23 +34,20 @@ static bool has_mpi(const struct elf *elf)
     return is_static && has_text(elf, "MPI_Init") && has_text(elf, "MPI_COMM_WORLD");
 }
 
-bool linked_to_shared_pvm(const uint8_t *bytes, size_t length)
+/* Each of PVM's libraries is named so, and a static one brings the variable's name. */
+static bool has_pvm(const struct elf *elf)
+{
+    return has_text(elf, "pvm3.so") || has_text(elf, "PVMEPID");
+}
+
+bool linked_to_pvm(const uint8_t *bytes, size_t length)
 {
     struct elf elf;
-    if (!elf_open(&elf, bytes, length))
-        return false;
-    for (struct elf_name name = {0}; elf_next_name(&elf, &name);) {
-        if (name.tag == ELF_NEEDED && strstr(name.text, "pvm3.so"))
-            return true;
-    }
-    return false;
+    return elf_open(&elf, bytes, length) && has_pvm(&elf);
 }
 
 bool linked_to_mpi_alone(const uint8_t *bytes, size_t length)
 {
     struct elf elf;
-    if (!elf_open(&elf, bytes, length))
-        return false;
-    /* Each of PVM's libraries is named so, and a static one brings the variable's name. */
-    return has_mpi(&elf) && !has_text(&elf, "pvm3.so") && !has_text(&elf, "PVMEPID");
+    return elf_open(&elf, bytes, length) && has_mpi(&elf) && !has_pvm(&elf);
 }

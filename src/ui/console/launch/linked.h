@@ -10,7 +10,7 @@
 /* True if |bytes| are an ELF program that is linked to MPI and not to PVM, statically or not. Any
  * bytes are safe. MPI behind a script or inside another library is not seen. */
 bool linked_to_mpi_alone(const uint8_t *bytes, size_t length);
-/* True if they name one of PVM's shared libraries. */
-bool linked_to_shared_pvm(const uint8_t *bytes, size_t length);
+/* True if they are an ELF program that is linked to PVM, statically or not. */
+bool linked_to_pvm(const uint8_t *bytes, size_t length);
 
 #endif

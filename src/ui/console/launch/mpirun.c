@@ -65,7 +65,6 @@ static void apply_options(struct launch *launch)
                                             .blames_first = true,
                                             .replaces_nobody = true,
                                             .may_rerun = true,
-                                            .needs_single_files = true,
                                             .ends_with_console = !launch->hosts.users_host};
 }
 

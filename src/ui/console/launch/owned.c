@@ -508,8 +508,7 @@ static void explain_orphan(const char *group, int orphan, int owner)
                 group, (unsigned)orphan, (unsigned)owner);
 }
 
-/* A group has tasks of two owners. Programs may meet on purpose, and one may leave servers behind
- * for the next, so this is a warning. But nobody has meant the tasks of a killed owner to stay. */
+/* A group has tasks of two owners. Its operations then mix the values of both, so both fail. */
 static void got_met(struct owned *owned)
 {
     enum { TASK, OWNER, GROUP_LENGTH, WORDS };
@@ -521,13 +520,13 @@ static void got_met(struct owned *owned)
     (void)pvm_upkbyte(group, MIN_OF(words[GROUP_LENGTH], GROUP_SHOWN_BYTES - 1), 1);
     const int state = pvm_pstat(words[OWNER]);
     const bool is_left = state == PvmNoTask || state == PvmNoHost;
+    owned->has_met_stranger = true;
     if (is_left && was_owner_killed(words[OWNER])) {
         explain_orphan(group, words[TASK], words[OWNER]);
-        owned->has_met_orphan = true;
         return;
     }
-    out_explain("warning: group \"%s\" also has task t%x of %s, so results may be wrong; unless "
-                "they should be in one group, %sgive each run its own PVM_VMID",
+    out_explain("group \"%s\" also has task t%x of %s, so this run fails; %sgive each run its own "
+                "PVM_VMID. If the programs should meet, start one of them without `pvm -np`",
                 group, (unsigned)words[TASK], is_left ? "a `pvm` that has ended" : "another `pvm`",
                 is_left ? "end such tasks by `pvm kill`, or " : "");
 }

@@ -57,7 +57,7 @@ struct owned {
     int sent_signal;                      /* an end by this signal is not reported */
     bool is_ending;                       /* no further end is told or counted */
     bool has_lost;                        /* memory ran out */
-    bool has_met_orphan;                  /* a group also has a task of a killed owner */
+    bool has_met_stranger;                /* a group also has a task of another owner */
     bool has_seen_end;
     bool has_told_module;
     bool has_told_plain;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The names of the files that a checkpoint has in pieces are stored beside it, as a word list, so
- * that a later command knows them too. */
+/* Two files are stored beside a checkpoint, so that a later command or a standby knows them too:
+ * the word list of the files that it has only in pieces, and the evidence of a detached run. */
 #include "console/launch/shared_files.h"
 
 #include "base/folder_service.h"
@@ -22,18 +22,16 @@ enum { SPARE_SITES = 2 }; /* for the service, and for its host */
 
 static struct {
     const struct launch *launch;
-    int count;
     struct map told; /* the hashes of the messages */
-    struct strbuf fault, doubt;
+    struct strbuf fault;
+    char evidence[PATH_BYTES];
 } run;
 
-void shared_files_begin(const struct launch *launch, int count)
+void shared_files_begin(const struct launch *launch)
 {
     run.launch = launch;
-    run.count = count;
     map_fini(&run.told);
     strbuf_fini(&run.fault);
-    strbuf_fini(&run.doubt);
 }
 
 const char *shared_files_fault(void)
@@ -41,43 +39,78 @@ const char *shared_files_fault(void)
     return strbuf_text(&run.fault);
 }
 
-const char *shared_files_doubt(void)
+static void tell(const char *message)
 {
-    return strbuf_text(&run.doubt);
+    text_fail(&run.fault, "%s", message);
+    if (set_add(&run.told, hash_text(HASH_BEGIN, message)))
+        out_explain("%s", message);
 }
 
-static void tell(const struct strbuf *answer, enum folder_answer code, const char *prefix)
+/* The members keep still for their files only if the first hosts have needed that. */
+static void tell_of_late_host(const char *host)
 {
-    WORDS_EACH(word, answer)
-        if (*word == (char)code && set_add(&run.told, hash_text(HASH_BEGIN, word)))
-            out_explain("%s%s", prefix, word + 1);
+    struct strbuf text = {0};
+    text_addf(&text,
+              "%s was added later and does not share this directory, so the checkpoints would lack "
+              "the files that tasks have written there; run the command again with that host",
+              host);
+    tell(text.text);
+    strbuf_fini(&text);
+}
+
+bool shared_files_take(const struct strbuf *answer)
+{
+    WORDS_EACH(word, answer) {
+        if (*word == FOLDER_VERDICT || *word == FOLDER_UNFIT)
+            tell(folder_answer_problem(word));
+        else if (*word == FOLDER_WRITTEN && run.launch->saver && !run.launch->checkpoint.ask_copies)
+            tell_of_late_host(word + 1);
+    }
+    return run.fault.length == 0;
 }
 
 /* ---- the start ---- */
 
-/* A script under `pvm -np` may start anything, and pass LD_PRELOAD on to other hosts. So may a task
- * whose user has set that variable. */
-static bool wants_hook(const struct launch *launch)
+/* Such a program may start tasks on a host that joins later, and its uses must be known then. */
+static bool may_use_late_hosts(const struct launch *launch)
 {
-    if (launch->has_ranks || launch->checks_restart)
+    if (launch->has_ranks || is_text_file(launch->parts->program))
         return true;
     struct mapped_file file = mapped_file_open(launch->parts->program);
-    const bool is_linked = linked_to_shared_pvm((const uint8_t *)file.bytes, file.length);
+    const bool is_linked = linked_to_pvm((const uint8_t *)file.bytes, file.length);
     mapped_file_close(&file);
-    return is_linked && !getenv("LD_PRELOAD");
+    return is_linked;
+}
+
+static void add_evidence_option(struct strbuf *options)
+{
+    const struct launch *launch = run.launch;
+    if (!getenv(FOLDER_EVIDENCE))
+        return;
+    if (!*run.evidence && launch->saver) {
+        path_format(run.evidence, "%s/" STORE_NAME ".evidence", launch->checkpoint.folder);
+        if (!saver_has_checkpoint(launch->saver))
+            unlink(run.evidence);
+    }
+    words_add(options, "--evidence");
+    words_add(options, launch->saver ? run.evidence : getenv(FOLDER_EVIDENCE));
 }
 
 /* Each computer is a site. Only MPI passes the sites' counters on. */
 void shared_files_add_options(struct strbuf *options)
 {
-    text_addf(options, "--tasks%c%d%c--sites%c%zu%c", 0, run.count, 0, 0,
-              run.launch->has_ranks ? run.launch->computer_count + SPARE_SITES : 1, 0);
-    if (wants_hook(run.launch))
-        words_add(options, "--record-opens");
-    WORDS_EACH(pattern, &run.launch->per_host) {
+    const struct launch *launch = run.launch;
+    if (launch->has_ranks)
+        text_addf(options, "--ranks%c%zu%c", 0, launch->computer_count + SPARE_SITES, 0);
+    else
+        words_add(options, "--tasks");
+    if (may_use_late_hosts(launch))
+        words_add(options, "--watch-early");
+    WORDS_EACH(pattern, &launch->per_host) {
         words_add(options, "--per-host");
         words_add(options, pattern);
     }
+    add_evidence_option(options);
 }
 
 /* ---- pieces ---- */
@@ -91,7 +124,6 @@ void shared_files_note_checkpoint(const struct strbuf *answer)
 {
     char path[PATH_BYTES];
     struct strbuf names = {0};
-    tell(answer, FOLDER_DOUBT, "warning: ");
     WORDS_EACH(word, answer)
         if (*word == FOLDER_PIECE)
             words_add(&names, word + 1);
@@ -127,25 +159,33 @@ bool shared_files_allow_resume(void)
 
 /* ---- the end ---- */
 
+/* Returns false after printing why the user's computer will not get the evidence. */
+static bool hand_over_evidence(bool has_succeeded)
+{
+    struct strbuf bytes = {0};
+    const char *path = getenv(FOLDER_EVIDENCE);
+    if (!path || !*run.evidence || file_read(run.evidence, SIZE_MAX, &bytes) < 0)
+        return true;
+    const bool is_stored = file_replace(path, bytes.text, bytes.length, FILE_SYNCED) == 0;
+    if (!is_stored)
+        out_explain("cannot write %s: %s; check the disk", path, strerror(errno));
+    else if (has_succeeded)
+        unlink(run.evidence);
+    strbuf_fini(&bytes);
+    return is_stored;
+}
+
 /* If the end has no pieces, those of the checkpoint were empty, and its files are whole now. */
-bool shared_files_judge(const struct strbuf *answer, int status)
+bool shared_files_end(const struct strbuf *answer, int status)
 {
     const struct launch *launch = run.launch;
-    const char *stale = folder_answer_find(answer, FOLDER_STALE);
-    const char *doubt = folder_answer_find(answer, FOLDER_DOUBT);
-    const bool fails = launch->policy.needs_single_files &&
-                       (*stale || *folder_answer_find(answer, FOLDER_SEVERAL));
-    tell(answer, FOLDER_STALE, fails ? "" : "warning: ");
-    tell(answer, FOLDER_SEVERAL, fails ? "" : "warning: ");
-    tell(answer, FOLDER_DOUBT, "warning: ");
-    if (*stale || fails)
-        text_fail(&run.fault, "%s", *stale ? stale : folder_answer_find(answer, FOLDER_SEVERAL));
-    if (*doubt)
-        text_fail(&run.doubt, "%s", doubt);
-    if (launch->saver && !*folder_answer_find(answer, FOLDER_PIECE) &&
-        !*folder_answer_find(answer, FOLDER_FAILURE))
+    const bool has_succeeded = status == 0 && !launch->end_signal && !launch->has_loss;
+    const bool is_right = shared_files_take(answer);
+    const bool is_whole = !*folder_answer_find(answer, FOLDER_FAILURE);
+    if (launch->saver && !*folder_answer_find(answer, FOLDER_PIECE) && is_whole)
         shared_files_note_checkpoint(answer);
-    if (fails && status == 0 && !launch->end_signal && !launch->has_loss)
+    if (!is_right && has_succeeded && is_whole)
         out_explain("the program itself succeeded, and its files have come back");
-    return !fails && (!launch->has_loss || shared_files_allow_resume());
+    return hand_over_evidence(has_succeeded && is_right && is_whole) && is_right &&
+           (!launch->has_loss || shared_files_allow_resume());
 }

@@ -275,10 +275,7 @@ static int print_verdict(const struct check *check, bool has_compared)
     if (check->differing) {
         printf("FAILED: after a restart from commit %d, %s.\n", check->differing->from,
                findings->difference.text);
-        if (*check->undisturbed.shared_file)
-            printf("The likely cause: %s.\n", check->undisturbed.shared_file);
-        else
-            printf("%s", usual_causes);
+        printf("%s", usual_causes);
         return RESTART_CHECK_DIFFERS;
     }
     if (findings->doubt.length > 0) {

@@ -91,7 +91,6 @@ int trial_run(struct trial *trial, struct console *console, struct launch *launc
         text_fail(error, "the daemon or a node was lost during the test; start it again");
     if (*shared_files_fault())
         text_fail(error, "%s", shared_files_fault());
-    str_copy(trial->shared_file, sizeof(trial->shared_file), shared_files_doubt());
     return text_status(error);
 }
 

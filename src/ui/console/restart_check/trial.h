@@ -23,7 +23,6 @@ struct trial {
     struct commits commits;
     struct strbuf failures; /* word list: the messages about commits that were not stored */
     bool has_failed;
-    char shared_file[2 * PATH_BYTES]; /* the message about a read that may be stale, or "" */
 };
 
 /* Runs the tasks in the working directory, with |folder| and |until| set. All that they and the

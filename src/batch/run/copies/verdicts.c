@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Under --detach this computer is not the user's, so the judge defers what only hers can decide. */
+#include "run/copies/verdicts.h"
+
+#include "os/clock.h"
+#include "system/file.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void fail(struct hub *hub, const char *what, int error, const char *remedy)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "%s: %s; %s", what, strerror(error), remedy);
+    hub_answer(hub, FOLDER_FAILURE, nullptr, text.text);
+    strbuf_fini(&text);
+}
+
+static void open_judge_away(struct hub *hub, const char *path)
+{
+    struct strbuf brief = {0};
+    if (file_read(path, SIZE_MAX, &brief) == 0)
+        hub->judge = judge_open_away(text_reader(&brief), false);
+    if (!hub->judge)
+        fail(hub, path, errno ? errno : EINVAL, "start the run again");
+    hub->site.witness = hub->judge ? witness_open(text_reader(&brief)) : nullptr;
+    hub->site.plan.is_away = true;
+    (void)file_read(hub->evidence_path, SIZE_MAX, &hub->deferred);
+    strbuf_fini(&brief);
+}
+
+void verdicts_open(struct hub *hub)
+{
+    struct site *site = &hub->site;
+    const char *brief = getenv(FOLDER_BRIEF);
+    if (site->plan.site_count == 0 || words_have(&hub->per_host, "*")) {
+        site->plan = (struct site_plan){.has_same_path = site->plan.has_same_path,
+                                        .may_use_project = site->plan.may_use_project};
+        return;
+    }
+    hub->address.watching = FOLDER_WATCHES_COPIES;
+    hub->judge_plan.directory = hub->address.source;
+    hub->judge_plan.per_host = &hub->per_host;
+    if (brief && hub->evidence_path)
+        open_judge_away(hub, brief);
+    else
+        hub->judge = judge_open(&hub->judge_plan);
+    site->address = &hub->address;
+    site->scene = (struct scene){.kind = SCENE_SHARED};
+    const int error = site->plan.has_order ? site_open(site, hub->address.source) : 0;
+    if (error)
+        fail(hub, "there is no room to record which files the tasks use", error,
+             "make room in the temporary directory, or pass --per-host '*'");
+}
+
+void verdicts_watch_all(struct hub *hub)
+{
+    if (!hub->site.watch.record)
+        return;
+    hub->address.watching = FOLDER_WATCHES_ALL;
+    hub->site.plan.wants_hook = hub->site.watch.record->wants_hook = true;
+}
+
+static void answer_findings(struct hub *hub, struct host_copy *copy,
+                            const struct findings *findings)
+{
+    static const char *const subjects[] = {
+        [DOOR_JOBS] = "job", [DOOR_TASKS] = "task", [DOOR_RANKS] = "rank", [DOOR_CALLS] = "call"};
+    const bool is_unfit = copy && findings->has_bad_read;
+    struct strbuf text = {0};
+    if (is_unfit)
+        text_cut(&copy->unfit, 0);
+    WORDS_EACH(message, &findings->messages) {
+        text_cut(&text, 0);
+        text_addf(&text, "a %s %s", subjects[hub->judge_plan.door], message);
+        hub_answer(hub, is_unfit ? FOLDER_UNFIT : FOLDER_VERDICT, is_unfit ? copy->host : nullptr,
+                   text.text);
+        if (is_unfit)
+            words_add(&copy->unfit, text.text);
+    }
+    strbuf_fini(&text);
+}
+
+/* The file is whole before the answer, and so before a checkpoint is stored. */
+static void store_deferred(struct hub *hub, const struct strbuf *more)
+{
+    text_append(&hub->deferred, more);
+    if (more->length > 0 &&
+        file_replace(hub->evidence_path, hub->deferred.text, hub->deferred.length, FILE_SYNCED) < 0)
+        fail(hub, hub->evidence_path, errno, "check the disk");
+}
+
+void verdicts_take_report(struct hub *hub, struct host_copy *copy, struct rd bytes,
+                          uint64_t asked_us)
+{
+    struct site_report *report = copy ? &copy->report : &hub->report;
+    struct findings findings = {0};
+    struct rd evidence;
+    if (!hub->judge || !site_report_take_head(report, &bytes, asked_us, &evidence))
+        return;
+    usage_take(&hub->usage, report, copy ? host_copy_place(copy) : 0, bytes);
+    if (rd_left(&evidence) == 0)
+        return;
+    judge_evidence(hub->judge, copy ? copy->host : hub->host, evidence, &findings);
+    answer_findings(hub, copy, &findings);
+    store_deferred(hub, &findings.deferred);
+    findings_fini(&findings);
+}
+
+void verdicts_read_own_site(struct hub *hub, bool has_ended)
+{
+    struct strbuf bytes = {0};
+    const uint64_t asked_us = clock_wall_us();
+    site_write_report(&hub->site, has_ended, nullptr, &bytes);
+    verdicts_take_report(hub, nullptr, text_reader(&bytes), asked_us);
+    strbuf_fini(&bytes);
+}

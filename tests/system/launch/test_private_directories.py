@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`pvm -np` without --copy-folder, on hosts that do not share the user's directory."""
+import pytest
+
+pytestmark = pytest.mark.faults
+
+THERE = "pvm -np 1 -S north --no-local"
+
+
+@pytest.fixture
+def north(hosts):
+    return hosts.make("north")
+
+
+def test_tasks_get_the_named_files_and_leave_the_home_alone(vm, north):
+    north.write("out", "thesis\n")
+    vm.sh("echo 7 | tee in unused")
+    assert vm.sh(f"{THERE} sh -c 'cat in >out'").err == ""
+    assert (vm.read("out"), (north.home / "out").read_text()) == ("7\n", "thesis\n")
+    north.sh('[ -z "$(find pvm-work -type f)" ]')
+
+
+def test_missing_a_file_of_the_user_fails_and_names_the_option(vm, north):
+    vm.write("factor", "7\n")
+    vm.write("job", "#!/bin/sh\ncat factor >result 2>/dev/null || echo 1 >result\n")
+    done = vm.sh(f"{THERE} ./job", status=1, err="--copy-folder")
+    assert "factor" in done.err and "north" in done.err and vm.read("result") == "1\n"
+    assert vm.sh(f"{THERE} --per-host factor ./job").err == ""
+    assert vm.sh(f"{THERE} --copy-folder ./job && cat result", out="7\n").err == ""
+
+
+def test_a_host_with_an_old_project_gets_a_copy_unless_wd_names_it(vm, north):
+    north.write("project/factor", "1\n")
+    vm.write("factor", "100\n")
+    vm.write("job", "#!/bin/sh\ncat factor\n")
+    assert vm.sh(f"{THERE} ./job", out="100\n").err == ""
+    project = north.sh("cd project; pwd").out.strip()
+    vm.sh(f"pvm add 'north wd={project}'")
+    assert vm.sh(f"{THERE} ./job", out="1\n").err == ""
+    assert vm.sh("pvm mpirun --host north ./job", out="1\n").err == ""
+
+
+def test_a_late_host_gets_a_directory_too(vm, north):
+    vm.write("job", """
+        #!/bin/sh
+        pvm add north >/dev/null
+        pvm spawn --follow -north /bin/sh -c 'echo late >out' >/dev/null
+    """)
+    vm.sh("pvm -np 1 ./job")
+    assert vm.read("out") == "late\n" and not (north.home / "out").exists()
+
+
+def test_tasks_that_share_a_file_fail_and_none_waits_for_ever(vm, north):
+    vm.write("job", """
+        #!/bin/sh
+        if [ $PVM_INDEX = 0 ]; then echo 1 >ready; fi
+        until [ -e ready ]; do sleep 0.05; done
+    """)
+    done = vm.sh("pvm -np 2 -S north ./job", status=1, err="ready")
+    assert "north" in done.err and vm.read("ready") == "1\n"
+
+
+def test_a_file_that_a_task_writes_outside_is_named(vm, north):
+    vm.sh("mkdir ~/results")
+    vm.write("job", "#!/bin/sh\nmkdir -p ~/results; echo 1 >~/results/total\n")
+    vm.sh(f"{THERE} ./job", status=1, err="results/total")
+
+
+@pytest.mark.full
+def test_an_argument_may_name_the_directory_by_its_path(vm, north):
+    vm.write("in", "7\n")
+    assert vm.sh(f"{THERE} cp $PWD/in $PWD/out && cat out", out="7\n").err == ""
+
+
+@pytest.mark.full
+def test_it_works_in_the_home(vm, north):
+    assert vm.sh(f"cd; echo 7 >in; {THERE} cp in out && cat out", out="7\n").err == ""
+    assert not (north.home / "out").exists()
