@@ -9,6 +9,7 @@ import pvmtest
 pytestmark = pytest.mark.seconds(8)
 
 WAYS = pvmtest.size([""], ["", "--detach"])
+OWN = "--per-host=~/{came,go,starts,log,tool,?} --per-host /tmp/log"
 full = pytest.mark.full
 
 
@@ -19,7 +20,7 @@ def north(hosts):
 
 def run(vm, way, words, status=0):
     end = " && pvm runs a wait >&2; s=$?; pvm runs a remove --force &>~/said; exit $s" * bool(way)
-    return vm.sh(f"pvm run -j1 --name a {way} {words}{end}", status=status).err
+    return vm.sh(f"pvm run -j1 --name a {OWN} {way} {words}{end}", status=status).err
 
 
 def write_job(vm, north, broken_home, failure):

@@ -12,7 +12,7 @@ import pvmtest
 
 pytestmark = pytest.mark.seconds(20)
 
-RUN = "pvm run -kj1 --no-local -S north"
+RUN = "pvm run -kj1 --no-local -S north --per-host ~/done"
 needs_cc = pytest.mark.skipif(not shutil.which("cc"), reason="no C compiler")
 
 

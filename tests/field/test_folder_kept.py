@@ -11,7 +11,7 @@ import pvmtest
 
 pytestmark = pytest.mark.seconds(30)
 
-RUN = "pvm run -kj1 --no-local -S north"
+RUN = "pvm run -kj1 --no-local -S north --per-host=~/{came,go,started,again}"
 DAY_S = 86400
 
 

@@ -9,7 +9,7 @@ from test_cluster import login  # noqa: F401
 pytestmark = pytest.mark.seconds(10)
 
 THERE = "-S north --no-local"
-RUN = f"pvm run {THERE}"
+RUN = f"pvm run {THERE} --per-host=~/{{a,b,begun,written}}"
 CLUSTER = "pvm run -S 'gate slurm=2' --no-local"
 
 

@@ -11,7 +11,8 @@ import pvmtest
 
 pytestmark = pytest.mark.seconds(20)
 
-RUN = "pvm run -j1 --no-local -S north"
+OWN = "--per-host=~/{came,go}"
+RUN = f"pvm run -j1 --no-local -S north {OWN}"
 GATE = ": >~/came; until [ -e ~/go ]; do sleep .02; done"
 STEPS = """
     #!/bin/sh
@@ -39,7 +40,7 @@ def with_edit(vm, north, command, edit):
 def test_after_an_edit_no_host_goes_on_with_the_old_file(vm, north, options, edit):
     vm.write("job", f"#!/bin/sh\n{GATE}; cat settings >$1.out; :")
     vm.sh("echo old | tee settings {1..20}.out")
-    with_edit(vm, north, f"pvm run -j1 -S north,: {options} ./job ::: {{1..20}}", edit)
+    with_edit(vm, north, f"pvm run -j1 -S north,: {OWN} {options} ./job ::: {{1..20}}", edit)
     vm.sh("cat {3..20}.out | sort -u", "new\n")
 
 
@@ -69,7 +70,7 @@ def test_a_late_host_gets_a_new_file(vm, way):
 
 def test_a_late_host_gets_the_new_file_that_an_edit_names(vm):
     vm.write("job", f"#!/bin/sh\n. ./settings; [ $1 = 2 ] || {{ {GATE}; }}; echo $v >$1.out")
-    vm.sh("""echo v=1 >settings; pvm run -j1 ./job ::: 1 2 &
+    vm.sh("""echo v=1 >settings; pvm run -j1 --per-host=~/{came,go} ./job ::: 1 2 &
         until [ -e ~/came ]; do sleep .02; done
         echo v=2 >more; sed -i '$a. ./more' settings; pvm add north >&2
         until [ -e 2.out ]; do sleep .02; done; : >~/go; wait $!; cat ?.out""", "1\n2\n")

@@ -47,7 +47,8 @@ def test_a_file_that_a_job_has_moved_away_stays_there(vm, north):
 
 def test_no_kept_file_outlasts_its_line_in_pvmignore_or_pvm_clean(vm, north):
     vm.sh("echo secret >token")
-    vm.sh(f"{RUN} -j2 'touch ~/{{}}; until test -e ~/1 -a -e ~/2; do sleep .02; done' ::: 1 2")
+    vm.sh(f"{RUN} -j2 --per-host '~/[12]' "
+          "'touch ~/{}; until test -e ~/1 -a -e ~/2; do sleep .02; done' ::: 1 2")
     pvmtest.wait_until(lambda: not list(north.home.parent.glob("**/pvm-run.*")), "the worker ends")
     vm.sh("echo token >.pvmignore")
     run_to_end(vm, north, "true")

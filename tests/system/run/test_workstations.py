@@ -12,7 +12,8 @@ from pvmtest import wait_until
 
 pytestmark = pytest.mark.seconds(10)
 
-RUN = "pvm run --name work --no-local "
+GATES = "--per-host ~/begun --per-host ~/tried"
+RUN = f"pvm run --name work --no-local {GATES} "
 WHERE = " --shell 'hostname; : {}' ::: "
 # $1 names the card on which it fails at once. On another it waits for ~/go.
 FIT = """
@@ -43,7 +44,7 @@ def lines_of(host, name):
 def test_new_jobs_wait_and_say_why_while_those_that_run_go_on(vm, hosts, options):
     colleague = Colleague(north := hosts.make("north"), load=4)
     vm.start()
-    run = vm.begin(f"pvm run {options} --name work --no-local -k --max-running 1 --shell "
+    run = vm.begin(f"{RUN} {options} -k --max-running 1 --shell "
                    "'echo {} >>~/begun; until [ -e ~/go ]; do sleep 0.02; done; echo {}' ::: 1 2")
     await_remark(vm, words := "its next jobs wait: on north the load is 4, and must be below 4")
     assert words in vm.sh("pvm why").out

@@ -242,7 +242,12 @@ bool verdicts_repeat(const struct verdicts *verdicts, const struct remote *remot
     strbuf_fini(&job->result.reason);
     job->result.is_cancelled = job->result.is_cut = false;
     job->result.signal = 0;
-    job->result.exit_status = text_fail(&job->result.reason, "%s%s", obstacle, cause->text);
+    char own[PATH_BYTES];
+    const bool is_own = str_has_prefix(cause->text,
+                                       path_format(own, "job %" PRIu64 " ", job->binding.number));
+    job->result.exit_status = text_fail(&job->result.reason, "%s%s%s", obstacle,
+                                        is_own ? "it " : "",
+                                        cause->text + (is_own ? strlen(own) : 0));
     job->has_bad_verdict = true;
     return false;
 }
