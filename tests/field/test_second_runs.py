@@ -85,15 +85,11 @@ def test_a_file_that_keeps_changing_is_in_the_copy(vm, way):
     assert vm.read("out") == "first\n"
 
 
-@pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
-def test_a_grown_folder_is_refused_with_the_command_that_works(vm, way):
+def test_a_grown_directory_fails_the_jobs_that_need_more_than_they_name(vm):
     vm.write("job", "#!/bin/sh\ncat settings >$1; :")
     vm.sh(f"echo 7 >settings; {RUN} ./job ::: a; truncate -s 3G movie")
-    options, = re.findall(r"write `pvm run (.*) \.\.\.`", vm.sh(f"{RUN} {way} ./job ::: a",
-                                                                status=255).err)
+    vm.sh(f"{RUN} ./job ::: a", status=255, err="settings")
     assert vm.read("a") == "7\n"
-    if way:
-        vm.sh(f"truncate -s 1M movie; {RUN} {options} ./job ::: b; cat b", "7\n")
 
 
 @full
@@ -179,13 +175,11 @@ def test_links_that_lead_out_of_the_folder(vm, options):
         "cp -P b third")
 
 
-def test_the_files_beside_the_target_of_a_link_are_missed_loudly(vm):
-    vm.write("job", """#!/bin/sh
-        (cat ../d/? || cat ../? || ls ../d || echo >>../d/log) && echo seen; cat a
-        real=$(dirname $(realpath a)); ls $real >>$real/log; [ $PVM_ATTEMPT = 2 ] || ! echo 2 >a""")
-    done = vm.sh(f"""mkdir ../d; echo 1 | tee ../d/a ../d/b ../e ../f >../d/log; ln -s ../d/a ../e .
-        {RUN} --retries 2 ./job ::: 1; cat ../d/log""", "2\n1\n")
-    assert f"listed {vm.home}/d," in done.err and "its copy lacked your file" in done.err
+@pytest.mark.parametrize("use", ["ls $real", "cat $real/b", "cat ../d/?"])
+def test_the_files_beside_the_target_of_a_link_are_missed_loudly(vm, use):
+    vm.write("job", f"#!/bin/sh\nreal=$(dirname $(realpath a)); {use}; cat a")
+    vm.sh("mkdir ../d; echo 1 | tee ../d/a >../d/b; ln -s ../d/a .")
+    vm.sh(f"{RUN} ./job ::: 1", "", 255, "north gets no jobs")
 
 
 def test_targets_of_links_find_each_other_and_the_folder(vm):

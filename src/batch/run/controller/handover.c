@@ -90,7 +90,8 @@ void handover_end_attempt(struct handover *handover, const struct map *remotes, 
 /* Another host gets no empty files, because these may be all that a broken host could write. So an
  * attempt that has written no content passes nothing on, not even its directories. Nor does one
  * that has looked for a file which it leaves empty: that may mark a step as done, and the next
- * attempt would do the step twice. */
+ * attempt would do the step twice. But no job can begin anew once its files are in the user's
+ * directory. */
 void handover_pass(struct handover *handover, const struct site *site, struct job *job)
 {
     const struct plan *plan = handover->carry.plan;
@@ -98,7 +99,7 @@ void handover_pass(struct handover *handover, const struct site *site, struct jo
                              (works_in_place(plan, site) && !job->is_in_place);
     const bool moves = !str_equal(job->host, site->name) && !job->result.is_cut;
     const bool is_broken = result_lacks_program(&job->result);
-    const bool begins_anew = moves && job->has_marker;
+    const bool begins_anew = moves && job->has_marker && !job->has_left_traces;
     const bool is_inherited = job->is_continued && !is_broken && !begins_anew &&
                               (!moves || job->is_in_place ||
                                carry_over_has_content(&handover->carry, job));
@@ -106,10 +107,7 @@ void handover_pass(struct handover *handover, const struct site *site, struct jo
     if (!is_inherited || !needs_files)
         fate = FATE_SUPERSEDED;
     handover->store->keep_files(handover->store->self, job, fate);
-    if (begins_anew) {
-        carry_over_forget(&handover->carry, job->binding.number);
-        job->has_marker = false;
-    }
+    job->has_marker = false;
     if (begins_anew || (!is_inherited && !is_broken))
         return;
     carry_over_take(&handover->carry, job);
@@ -126,7 +124,7 @@ int handover_send(struct handover *handover, struct site *site, struct job *job)
     return 0;
 }
 
-/* An earlier run, or an attempt that was not watched, has not told of its markers. */
+/* This catches the jobs that could not begin anew. */
 void handover_note_markers(const struct handover *handover, struct job *job,
                            struct used_files files)
 {

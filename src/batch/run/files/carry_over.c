@@ -177,7 +177,7 @@ static int take_record(void *context, const struct record *record)
     return file_receiver_replace(receiver);
 }
 
-void carry_over_forget(struct carry_over *carry, uint64_t job)
+static void forget_job(struct carry_over *carry, uint64_t job)
 {
     char path[PATH_BYTES];
     struct attempts *attempts = map_remove(&carry->jobs, job);
@@ -268,14 +268,14 @@ void carry_over_take(struct carry_over *carry, const struct job *job)
     file_receiver_fini(&taking.receiver);
     folder_modes_apply(&taking.folder_modes);
     if (!is_whole)
-        carry_over_forget(carry, taking.job);
+        forget_job(carry, taking.job);
     attempts_of(carry, taking.job)->has_gap = !is_whole;
 }
 
 void carry_over_end(struct carry_over *carry, const struct job *job)
 {
     if (result_is_success(&job->result) || carry->plan->root || carry->jobs.count >= KEPT_JOBS_MAX)
-        carry_over_forget(carry, job->binding.number);
+        forget_job(carry, job->binding.number);
     else if (job->result.slot)
         carry_over_take(carry, job);
 }
@@ -283,7 +283,7 @@ void carry_over_end(struct carry_over *carry, const struct job *job)
 void carry_over_fini(struct carry_over *carry)
 {
     while (carry->jobs.count > 0)
-        carry_over_forget(carry, carry->jobs.entries[carry->jobs.count - 1].key);
+        forget_job(carry, carry->jobs.entries[carry->jobs.count - 1].key);
     map_fini(&carry->jobs);
     spool_file_close(&carry->changes);
 }
@@ -476,7 +476,7 @@ const char *carry_over_send(struct carry_over *carry, struct site *site, const s
                    ? find_gap(carry, attempts, &job->binding)
                    : "";
     if (has_clash(attempts, number)) {
-        carry_over_forget(carry, number);
+        forget_job(carry, number);
         return "";
     }
     if (attempts->unlisted.from_us && site->has_copy)

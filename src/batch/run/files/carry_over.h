@@ -51,8 +51,6 @@ void carry_over_list_unchanged(const struct carry_over *carry, const struct job 
 void carry_over_end(struct carry_over *carry, const struct job *job);
 /* True if the last carry_over_send() has kept the file |name| from the job. */
 bool carry_over_withholds(const struct carry_over *carry, uint64_t job, const char *name);
-/* The job's next attempt gets no file of the earlier ones. */
-void carry_over_forget(struct carry_over *carry, uint64_t job);
 void carry_over_fini(struct carry_over *carry);
 
 #endif

@@ -64,7 +64,7 @@ struct job {
     bool is_noted;        /* the report counts its failure, which is set aside */
     bool is_announced;    /* -v has printed its command */
     bool is_printed;      /* --line-buffer has printed some of its output */
-    bool has_marker;      /* one of its attempts has left one: struct used_file */
+    bool has_marker;      /* as in struct used_file */
     bool has_bad_verdict; /* so it has failed, but does not count as finished */
     struct judged_attempt judged;
     struct job_stream streams[STREAM_COUNT];
