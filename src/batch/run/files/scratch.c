@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The trees of jobs, and the account of lent files: links in "lent" that are named by stamps. */
+/* The trees of jobs, and the files that each job has borrowed. */
 #include "run/files/scratch.h"
 
+#include "base/hash.h"
 #include "base/mem.h"
 #include "base/program.h"
 #include "os/cache.h"
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "run/files/baseline.h"
+#include "run/files/loans.h"
 #include "run/util/outward_links.h"
 #include "run/util/same_path.h"
 #include "settings/places.h"
@@ -39,6 +41,8 @@ struct lent {
 struct loan {
     struct strbuf paths;   /* that the job has borrowed */
     struct strbuf folders; /* of its files on the host's own disk; each "" or with a last slash */
+    struct strbuf claims;  /* run/files/loans.h */
+    struct map claimed;    /* the set of their path_key() */
     struct map modes;      /* path_key() -> the mode of a folder that has come for the job's tree */
 };
 
@@ -57,6 +61,8 @@ static void hold_lock(struct scratch *scratch)
 void scratch_close(struct scratch *scratch)
 {
     file_receiver_fini(&scratch->receiver);
+    MAP_EACH(struct loan, loan, &scratch->jobs)
+        release_claims(loan);
     fd_close(&scratch->lock_fd);
     if (scratch->private)
         scratch_close(scratch->private);
@@ -286,31 +292,65 @@ void scratch_furnish(struct scratch *scratch, uint64_t job, char folder[PATH_BYT
 
 /* ---- lent files ---- */
 
-static const char *account_entry(struct scratch *scratch, uint64_t stamp, char entry[PATH_BYTES])
+/* A relative name begins in the working directory. */
+static const char *whole_path(const char *name, char path[PATH_BYTES])
 {
-    return path_format(entry, "%s/lent/%" PRIx64, scratch_top(scratch), stamp);
+    char here[PATH_BYTES] = "";
+    if (*name != '/')
+        (void)!getcwd(here, sizeof(here));
+    return path_reached(here, name, path);
 }
 
-/* Enters |path| in the account, and returns its stamp. */
-static uint64_t add_to_account(struct scratch *scratch, const char *path)
+static uint64_t add_to_account(const char *name)
 {
-    char entry[PATH_BYTES], here[PATH_BYTES] = "", whole[PATH_BYTES];
-    struct stat status = {0};
-    if (lstat(path, &status) < 0 || (*path != '/' && !getcwd(here, sizeof(here))))
-        return 0;
-    path_format(whole, "%s%s%s", here, *here ? "/" : "", path);
-    make_parents(account_entry(scratch, file_stamp(&status), entry));
-    (void)!symlink(whole, entry);
-    return file_stamp(&status);
+    return loans_add(whole_path(name, (char[PATH_BYTES]){0}));
 }
 
-static bool remove_if_unchanged(const char *path, uint64_t stamp)
+static struct loan *loan_of(struct scratch *scratch, uint64_t job)
 {
-    struct stat status;
-    return lstat(path, &status) == 0 && file_stamp(&status) == stamp && remove(path) == 0;
+    return entry_make(&scratch->jobs, job, sizeof(struct loan));
 }
 
-/* Makes the folders that lead to |path|, and itself if it |is_folder|. */
+/* A folder comes before its content, for which its claim holds too. Whoever removes the scratch
+ * folder also takes back the loans. */
+static bool claim_path(struct scratch *scratch, struct loan *loan, const char *name)
+{
+    char path[PATH_BYTES];
+    whole_path(name, path);
+    for (size_t end = 0; path[end];) {
+        end += 1 + strcspn(path + end + 1, "/");
+        if (map_get_flags(&loan->claimed, hash_bytes(HASH_BEGIN, path, end)))
+            return true;
+    }
+    scratch_top(scratch);
+    if (!loans_claim(path))
+        return false;
+    set_add(&loan->claimed, path_key(path));
+    words_add(&loan->claims, path);
+    return true;
+}
+
+bool scratch_borrow(struct scratch *scratch, uint64_t job, const char *path)
+{
+    struct loan *loan = loan_of(scratch, job);
+    struct lent *lent = map_get(&scratch->lent, path_key(path));
+    if (lent) {
+        lent->users++;
+        words_add(&loan->paths, path);
+    }
+    return claim_path(scratch, loan, path);
+}
+
+static void release_claims(struct loan *loan)
+{
+    WORDS_EACH(path, &loan->claims)
+        loans_release(path);
+    strbuf_fini(&loan->claims);
+    map_fini(&loan->claimed);
+}
+
+/* Makes the folders that lead to |path|, and itself if it |is_folder|. The user's own may be closed
+ * to others. */
 static void lend_folders(struct scratch *scratch, const char *path, bool is_folder)
 {
     char folder[PATH_BYTES];
@@ -319,8 +359,8 @@ static void lend_folders(struct scratch *scratch, const char *path, bool is_fold
         if (path[length] != '/' && (path[length] || !is_folder))
             continue;
         path_format(folder, "%.*s", (int)length, path);
-        if (mkdir(folder, 0777) == 0)
-            add_to_account(scratch, folder);
+        if (mkdir(folder, S_IRWXU) == 0)
+            add_to_account(folder);
         if (stat(folder, &status) == 0)
             set_add(&scratch->ways, file_stamp(&status));
     }
@@ -368,15 +408,15 @@ static int lend_file(struct scratch *scratch)
     struct stat status;
     if (outcome < 0 || S_ISDIR(note->mode) || lstat(path, &status) < 0)
         return outcome;
-    struct loan *loan = entry_make(&scratch->jobs, scratch->receiving_job, sizeof(*loan));
-    if (outcome == 0 || status.st_ino != note->inode)
+    struct loan *loan = loan_of(scratch, scratch->receiving_job);
+    if (note->role == FILE_INPUT && (outcome == 0 || status.st_ino != note->inode))
         note_folder(loan, path);
     if (outcome == 1 && !map_get(&scratch->lent, path_key(path)))
         return outcome;
     struct lent *lent = entry_make(&scratch->lent, path_key(path), sizeof(*lent));
     if (outcome == 0)
-        *lent = (struct lent){lent->users, add_to_account(scratch, path),
-                              file_digest(path, &status), note->mtime_ns};
+        *lent = (struct lent){lent->users, add_to_account(path), file_digest(path, &status),
+                              note->mtime_ns};
     lent->users++;
     words_add(&loan->paths, path);
     return 0;
@@ -412,38 +452,21 @@ void scratch_release(struct scratch *scratch, uint64_t job)
     struct loan *loan = map_remove(&scratch->jobs, job);
     if (!loan)
         return;
+    release_claims(loan);
     WORDS_EACH(name, &loan->paths) {
         struct lent *lent = map_get(&scratch->lent, path_key(name));
         if (--lent->users > 0)
             continue;
-        if (!is_edited(scratch, name))
-            remove_if_unchanged(name, lent->stamp);
-        unlink(account_entry(scratch, lent->stamp, path));
+        if (is_edited(scratch, name))
+            loans_forget(lent->stamp);
+        else
+            loans_take_back(lent->stamp);
         mem_free(map_remove(&scratch->lent, path_key(name)));
     }
     strbuf_fini(&loan->paths);
     strbuf_fini(&loan->folders);
     map_fini(&loan->modes);
     mem_free(loan);
-}
-
-static void take_back(void *context, const char *entry, const char *below,
-                      const struct stat *status)
-{
-    char path[PATH_BYTES] = "";
-    if (*below && readlink(entry, path, sizeof(path) - 1) > 0)
-        *(bool *)context |= remove_if_unchanged(path, strtoull(below + 1, NULL, 16));
-}
-
-/* Repeats until nothing more goes, because a folder can be removed only after its content. */
-void scratch_take_back(const char *path)
-{
-    char account[PATH_BYTES];
-    path_format(account, "%s/lent", path);
-    for (bool has_removed = true; has_removed;) {
-        has_removed = false;
-        tree_walk(account, take_back, &has_removed, NULL);
-    }
 }
 
 /* ---- results ---- */
@@ -488,7 +511,7 @@ static bool remove_if_empty(const char *folder, const char *name)
 
 void scratch_remove(const char *path)
 {
-    scratch_take_back(path);
+    loans_sweep();
     if (!remove_if_empty(path, SCRATCH_LEFT))
         return;
     if (remove_if_empty(path, SCRATCH_RESULTS))
@@ -571,7 +594,7 @@ static bool is_lent(const struct scratch *scratch)
 
 static void note_mode(struct scratch *scratch, const char *path)
 {
-    struct loan *loan = entry_make(&scratch->jobs, scratch->receiving_job, sizeof(*loan));
+    struct loan *loan = loan_of(scratch, scratch->receiving_job);
     need_memory(map_put_flags(&loan->modes, path_key(path), scratch->receiver.note.mode) == 0);
 }
 
@@ -603,6 +626,8 @@ static int begin_file(struct scratch *scratch)
     const char *name = strbuf_text(&note->name);
     char top[PATH_BYTES], path[2 * PATH_BYTES];
     if (is_lent(scratch)) {
+        if (!claim_path(scratch, loan_of(scratch, scratch->receiving_job), name))
+            return -1;
         lend_folders(scratch, name, S_ISDIR(note->mode));
         return file_receiver_begin(&scratch->receiver, name);
     }

@@ -7,7 +7,7 @@
  * the others. So what else a tree holds afterwards is what its job has written.
  *
  * A file that belongs outside is lent to the host: it is put there unless the same is there
- * already, and taken away after its last job unless it was changed.
+ * already, and taken away after its last job unless it was changed (run/files/loans.h).
  *
  * run/files/tree_place.h chooses the place of a folder with trees. Any other lies in TMPDIR.
  *
@@ -89,6 +89,8 @@ const char *scratch_make_private(struct scratch *scratch, uint64_t job, char pat
 void scratch_take(struct scratch *scratch, const struct record *record);
 /* The mode with which the folder |path| in the tree of |job| has come; 0 if it only leads on. */
 mode_t scratch_folder_mode(const struct scratch *scratch, uint64_t job, const char *path);
+/* If |path| is or will be lent, it stays until the end of |job|. False if nothing can be lent. */
+bool scratch_borrow(struct scratch *scratch, uint64_t job, const char *path);
 /* The time of the file that was lent as |path|, or 0. */
 uint64_t scratch_lent_mtime_ns(const struct scratch *scratch, const char *path);
 /* Sets |removed| to a file that |job| has borrowed and that is gone. */
@@ -109,7 +111,6 @@ void scratch_drop_results(struct scratch *scratch, uint64_t job);
 void scratch_close(struct scratch *scratch);
 /* Any process can take back what the scratch folder |path| has lent, and remove all but its
  * results. Its trees stay too while it has something in SCRATCH_LEFT. */
-void scratch_take_back(const char *path);
 void scratch_remove(const char *path);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/copies.h"
 #include "base/logtext.h"
 #include "os/cache.h"
+#include "run/files/loans.h"
 #include "run/files/folder_copy.h"
 #include "run/mirror/spares.h"
 #include "run/util/folder.h"
@@ -153,8 +154,6 @@ static void take_scratch(struct sweep *sweep, const char *path)
     if (!has_entry(path, SCRATCH_LOCK) || keep_if_unmarked(sweep, "scratch", path))
         return;
     const int fd = cache_lock(path, SCRATCH_LOCK, false, &is_held);
-    if (fd >= 0 && !sweep->is_dry)
-        scratch_take_back(path);
     struct sweep_thing thing = {
         .kind = SWEEP_SCRATCH, .path = path, .reason = is_held ? SWEEP_IN_USE : NULL};
     if (fd >= 0 && !(sweep->flags & SWEEP_FORCE) && scratch_find_only_copy(path, results)) {
@@ -283,6 +282,8 @@ void leftovers_sweep(struct sweep *sweep)
     for (size_t next = 0; places_next(PLACE_WORK, &next, &place);)
         if (sweep_folder(sweep, &place, "", visit_temporary))
             sweep_prune(sweep, parent_of(place.path, path));
+    if (!sweep->is_dry)
+        loans_sweep();
     sweep_launcher(sweep);
     sweep_each(sweep, temporary_folder(), visit_temporary);
     if (!folder_has_name(temporary_folder(), scratch_local_parent()))
