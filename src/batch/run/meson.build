@@ -54,7 +54,7 @@ if have_os
     'launch/standby_feed.c',
     'worker/grants.c', 'worker/guard.c', 'worker/job_processes.c', 'worker/job_program.c',
     'loader/ask_program.c', 'worker/job_loading.c', 'loader/load.c',
-    'worker/job_locales.c', 'worker/own_disk.c', 'loader/same_build.c',
+    'worker/job_locales.c', 'loader/same_build.c',
     'worker/job_folder.c', 'worker/named_paths.c', 'worker/reattach.c',
     'worker/job_watch.c', 'worker/remains.c', 'worker/share.c',
     'worker/probe.c', 'worker/slot.c', 'worker/starter.c', 'worker/stdin_pipe.c',

@@ -14,7 +14,7 @@
 #include "run/protocol/machine.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
-#include "run/worker/way_out.h"
+#include "run/worker/workplace.h"
 #include "system/proctable.h"
 
 #include <pvm3.h>
@@ -158,7 +158,7 @@ static void begin(struct agent *agent, const struct record *record)
     place->scratch.same_names = plan->has_same_path ? &place->folders : NULL;
 }
 
-/* Tree 0 stays empty. It is the working directory that run/worker/way_out.h expects. */
+/* Tree 0 is the working directory, as for a worker. */
 static void make_scratch(struct workplace *place)
 {
     struct strbuf refusals = {0};
@@ -264,7 +264,6 @@ static void begin_return(struct agent *agent, unsigned flags)
 static void end_return(struct agent *agent)
 {
     struct scratch *scratch = &agent->place.scratch;
-    way_out_check_host(&agent->place, &agent->failure);
     if (scratch_is_damaged(scratch)) {
         text_cut(&agent->failure, 0);
         text_addf(&agent->failure,
@@ -434,7 +433,7 @@ int agent_serve(int service)
     agent.tree.place = place;
     sender_init(&agent.sender);
     place->batch = &agent.sender.batch;
-    place->setup.returns_new_files = place->is_of_agent = true;
+    place->setup.returns_new_files = true;
     place->scratch = (struct scratch){
         .path = agent.scratch_path, .problem = &place->problem, .lock_fd = -1};
     agent.is_over = pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &service) < 0;

@@ -720,18 +720,6 @@ static const char *listed_name(const struct folder_copy *copy, const struct slot
                 : path_from(copy->scratch->folder, place, name);
 }
 
-static void warn_if_partial(struct folder_copy *copy, const struct slot_tree *tree,
-                            const char *place, struct strbuf *batch)
-{
-    if (copy->has_told_partial || !outward_links_is_partial(&tree->links, place))
-        return;
-    copy->has_told_partial = true;
-    record_put_note(batch,
-                    "a job has listed %.200s, but its copy has only the files to which your links "
-                    "lead; if jobs need the others, add a link to that whole folder",
-                    annex_users_path(place));
-}
-
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch)
 {
@@ -743,10 +731,8 @@ void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *t
         words_add(&names, "");
     WORDS_EACH(path, &baseline->opened) {
         const struct known *known = baseline_find_path(baseline, path);
-        if (known && known->is_folder)
-            warn_if_partial(copy, tree, known->name, batch);
-        else if (known && known->is_listed &&
-                 set_add(&copy->opened, path_key(listed_name(copy, tree, known->name, name))))
+        if (known && !known->is_folder && known->is_listed &&
+            set_add(&copy->opened, path_key(listed_name(copy, tree, known->name, name))))
             words_add(&names, name);
     }
     if (names.length > 0 || copy->untold_copies > 0)

@@ -51,7 +51,6 @@ struct folder_copy {
     struct map missing;   /* the ends of the entries that have not come as they are listed */
     struct map opened;    /* path_key() of the names in each RECORD_OPENED so far */
     uint64_t edition;
-    bool has_told_partial;
     struct mirror_download download;
     struct map trees; /* slot -> struct slot_tree */
     struct changes changes;
@@ -87,8 +86,7 @@ void folder_copy_place(struct folder_copy *copy, struct slot_tree *tree,
 bool folder_copy_prepare(struct folder_copy *copy, uint32_t slot);
 /* Makes the tree of |slot| ready for |job|. */
 struct slot_tree *folder_copy_furnish(struct folder_copy *copy, uint32_t slot, uint64_t job);
-/* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news; and a note if
- * the job has listed a folder that is only partly there. */
+/* After the job of |tree|: puts a RECORD_OPENED into |batch|, if there is news. */
 void folder_copy_tell_opened(struct folder_copy *copy, const struct slot_tree *tree,
                              struct strbuf *batch);
 /* After the last job, when no tree is needed any more: keeps what the next run can use. */

@@ -606,6 +606,15 @@ static void send_host_thresholds(struct site *site)
     strbuf_fini(&words);
 }
 
+/* A mount on the home would hide the host's software. */
+static bool may_mount_folder(const struct plan *plan, const struct site *site)
+{
+    const struct options *options = plan->options;
+    const bool is_in_place = plan_sees_folder(plan, site) && !plan_uses_scratch(plan, site);
+    return (site->has_copy || is_in_place) && !options->has_same_path && !options->workdir &&
+           !options->launch && !options->is_nonall && !folder_holds_home(&plan->folders);
+}
+
 static void send_setup(const struct plan *plan, struct site *site)
 {
     const struct options *options = plan->options;
@@ -638,6 +647,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .uses_scratch = plan_uses_scratch(plan, site),
         .returns_in_place = options->locator != NULL,
         .has_same_path = options->has_same_path,
+        .may_mount_folder = may_mount_folder(plan, site),
         .has_tmpdir = options->tmpdir && site->hello.computer == plan->computer,
         .keeps_results = !options->locator,
         .offers_folder = options->copies_folder,

@@ -214,6 +214,7 @@ struct setup {
     bool returns_in_place; /* also files that are where they belong, for a journal */
     bool keeps_results;    /* RECORD_KEPT */
     bool has_same_path;    /* run/util/same_path.h */
+    bool may_mount_folder;  /* as with that, from the first job that names it by its path */
     bool offers_folder;    /* run/worker/job_folder.h */
     bool is_launch;         /* run/protocol/launch_job.h */
     bool has_retries;      /* so a job's next attempt is to find its files */

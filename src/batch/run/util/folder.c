@@ -45,6 +45,14 @@ const char *folder_in_home(const struct strbuf *names)
     return name && *name == '.' ? name : NULL;
 }
 
+bool folder_holds_home(const struct strbuf *names)
+{
+    char real[PATH_BYTES];
+    const char *home = getenv("HOME");
+    return words_have(names, ".") || str_equal(strbuf_text(names), "/") ||
+           (home && realpath(home, real) && path_lies_in(real, strbuf_text(names)));
+}
+
 const char *folder_path_of(const char *name, char path[PATH_BYTES])
 {
     const char *home = getenv("HOME");

@@ -13,6 +13,8 @@
 int folder_list(struct strbuf *names);
 /* The real path relative to the home folder, or NULL. */
 const char *folder_in_home(const struct strbuf *names);
+/* True if the folder is the user's home, or lies above the home of this process. */
+bool folder_holds_home(const struct strbuf *names);
 /* Writes and returns the |path| of one name on this host; "" if that needs an unknown home. */
 const char *folder_path_of(const char *name, char path[PATH_BYTES]);
 /* True if a shell would take |path| for its $PWD in |folder|: it is absolute, has no "." or "..",

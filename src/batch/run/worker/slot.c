@@ -240,7 +240,6 @@ static bool prepare_job(struct slot *slot)
                       collection->folder.text, strerror(errno));
         return false;
     }
-    way_out_check_values(place, &slot->job.values);
     collection_begin(collection);
     remains_take(collection, &place->standby);
     job_folder_offer(&slot->folder, place, collection);
@@ -517,7 +516,6 @@ static void gather_files(struct slot *slot)
     if (!slot->result.is_cut) /* the worker would not hear that they are stored */
         collection_keep(&slot->collection, &slot->outbox->batch);
     job_watch_check_returns(&job, &error);
-    way_out_check_host(slot->place, &error);
     take_file_error(slot, &error);
     collection_warn(&slot->collection, &slot->outbox->told_of_files, &slot->outbox->batch);
     if (!result_is_success(&slot->result) && slot->outbox->sends_changes)

@@ -362,7 +362,7 @@ static void take_record(struct worker *worker, const struct record *record)
         break;
     case RECORD_CHECK:
         workplace_check(place, record->number != 0);
-        way_out_check_command(place);
+        way_out_keep_environments(place);
         worker->is_ready = place->problem.length == 0;
         if (worker->is_ready) {
             report_admission(worker);

@@ -9,6 +9,7 @@
 #include "os/revalidate.h"
 #include "os/spawn.h"
 #include "run/files/intake.h"
+#include "run/files/named_files.h"
 #include "run/options/variables.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
@@ -161,17 +162,59 @@ static void enter_folder(struct workplace *place, const char *folder)
         fail_to_write(&place->problem, folder);
 }
 
-static void prepare_same_path(struct workplace *place)
+static void use_same_path(struct workplace *place)
 {
     const struct strbuf *names = &place->folders;
-    place->mounts_folder = true;
+    place->mounts_folder = place->setup.has_same_path = true;
     if (place->setup.uses_scratch)
         place->scratch.same_names = names;
+}
+
+/* The guard must know the names before a trial makes their stubs. */
+static bool try_same_path(struct workplace *place, struct strbuf *refusal)
+{
+    const struct strbuf *names = &place->folders;
     if (names->length < sizeof(place->guard->same_names)) {
         memcpy(place->guard->same_names, names->text, names->length);
         place->guard->same_names_length = names->length;
     }
-    same_path_try(names, place->here, &place->problem);
+    return same_path_try(names, place->here, refusal) == 0;
+}
+
+static void hide_repository(struct workplace *place)
+{
+    struct strbuf ceiling = {0};
+    const char *top = place->mounts_folder ? same_path_pwd(&place->folders) : place->scratch.trees;
+    if (!folder_hide_repository(top, workplace_variable(place, GIT_CEILING), &ceiling))
+        return;
+    workplace_set_variable(place, ceiling.text);
+    strbuf_fini(&place->ceiling);
+    place->ceiling = ceiling;
+}
+
+static void heed_word(struct workplace *place, const char *word)
+{
+    struct strbuf refusal = {0};
+    if (!place->setup.may_mount_folder || !named_files_name_folder(&place->folders, word))
+        return;
+    place->setup.may_mount_folder = false;
+    if (same_path_is_needed(&place->folders, place->here) && try_same_path(place, &refusal)) {
+        use_same_path(place);
+        if (place->setup.uses_scratch)
+            hide_repository(place);
+    }
+    strbuf_fini(&refusal);
+}
+
+/* The program of the first word is found in the copy anyway: run/worker/job_program.h. */
+static void heed_command(struct workplace *place)
+{
+    const struct strbuf *words = &place->setup.template.words;
+    const char *program = strbuf_text(&place->setup.program);
+    WORDS_EACH(word, words)
+        heed_word(place, word == words->text && str_has_prefix(word, program)
+                             ? word + strlen(program)
+                             : word);
 }
 
 static void choose_place_of_trees(struct workplace *place)
@@ -216,9 +259,7 @@ static void prepare_private(struct workplace *place)
 static void look_around_trees(struct workplace *place)
 {
     struct strbuf forgotten = {0};
-    const char *top = place->mounts_folder ? same_path_pwd(&place->folders) : place->scratch.trees;
-    if (folder_hide_repository(top, workplace_variable(place, GIT_CEILING), &place->ceiling))
-        workplace_set_variable(place, place->ceiling.text);
+    hide_repository(place);
     scratch_find_forgotten(&place->scratch, &forgotten);
     if (forgotten.length > 0)
         record_put_note(place->batch,
@@ -253,10 +294,13 @@ void workplace_prepare(struct workplace *place)
         enter_folder(place, in_home ? in_home : folder);
     }
     folder_name_here(&place->folders, place->here);
-    if (setup->has_same_path && same_path_is_needed(&place->folders, place->here))
-        prepare_same_path(place);
+    if (setup->has_same_path && same_path_is_needed(&place->folders, place->here)) {
+        use_same_path(place);
+        try_same_path(place, &place->problem);
+    }
     if (setup->uses_scratch)
         look_around_trees(place);
+    heed_command(place);
     named_paths_begin(&place->named_paths, place->here, &setup->template.words);
     if (setup->program.length > 0)
         revalidate_program(setup->program.text, place->search);
@@ -279,6 +323,8 @@ int workplace_admit(struct workplace *place, const struct binding *job,
     char path[PATH_BYTES];
     eviction_check_time(&place->end_us, setup->needed_us, &place->problem);
     named_paths_take(&place->named_paths, &job->values);
+    WORDS_EACH(value, &job->values)
+        heed_word(place, value);
     if (setup->has_private_tmp)
         str_format(place->own_tmpdir, sizeof(place->own_tmpdir), "TMPDIR=%s",
                    scratch_make_private(&place->scratch, job->number, path));

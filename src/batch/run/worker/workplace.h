@@ -40,7 +40,7 @@ struct workplace {
     struct strbuf problem;
     struct strbuf folders; /* of the RECORD_PROBE */
     bool has_folder;
-    bool mounts_folder; /* each job does, for --same-path */
+    bool mounts_folder; /* each job does, for --same-path or since one has named the folder */
     bool has_program;   /* run/worker/job_program.h has seen to it */
     struct scratch scratch, private;
     enum tree_place tree_place;
@@ -49,9 +49,7 @@ struct workplace {
     struct job_loading loading;
     struct folder_copy copy;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
-    unsigned outside_count;   /* of the places outside the copy that were named */
     bool awaits_check;        /* files of the copy may still come */
-    bool is_of_agent;         /* it serves tasks, and no jobs: run/copies/agent.h */
     char here[PATH_BYTES];        /* the worker's working directory */
     char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */
     char shell[PATH_BYTES];       /* for scripts, also for files without #! */
