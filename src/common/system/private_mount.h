@@ -23,11 +23,12 @@
 enum { PRIVATE_MOUNT_REPLICA_MODE = 01555 };
 
 struct private_mount {
-    const char *folder;
+    const char *folder;       /* or a file */
     const char *const *paths; /* may be empty, to learn whether the system allows the namespace */
     /* Take the user namespace of a process that has the same mount. Only then can the two open each
      * other's descriptors and memory. */
     bool joins;
+    bool is_read_only;
 };
 
 /* The process must have one thread. Returns 0, or -1 with cause and remedy in |error|; it should

@@ -14,6 +14,7 @@
 #include "base/shell_status.h"
 #include "os/clock.h"
 #include "run/controller/cuts.h"
+#include "run/files/run_outside.h"
 #include "run/output/last_output.h"
 #include "wire/tid.h"
 
@@ -624,6 +625,9 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
     case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
     case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
     case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record); break;
+    case RECORD_OUTSIDE:
+        run_outside_answer(dispatch->plan, &remote->site, record, job || !record->number);
+        break;
     case RECORD_MIRROR: take_folder(dispatch, remote, record); break;
     case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
     case RECORD_WANT:

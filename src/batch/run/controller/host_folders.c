@@ -5,6 +5,7 @@
 #include "os/clock.h"
 #include "os/ssh_keys.h"
 #include "run/files/read_only_advice.h"
+#include "run/files/run_outside.h"
 #include "run/util/first_names.h"
 #include "run/files/stale.h"
 #include "run/storing/result_log.h"
@@ -208,6 +209,7 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
     const struct plan *plan = folders->snapshot.plan;
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
+    run_outside_offer(plan, site, job);
     if (!site->has_copy || plan->root)
         return 0;
     folders->has_jobs_in_copy = true;

@@ -60,7 +60,8 @@ void host_folders_init(struct host_folders *folders, const struct plan *plan,
                        struct display *display);
 /* Sets the case of |site|, and its remark. Returns false if it must wait for the inventory. */
 bool host_folders_decide(struct host_folders *folders, struct site *site);
-/* Sends the files that |job| names, if |site| has them otherwise. 0, or -1 with |problem|. */
+/* Sends the files that |job| names, if |site| lacks them or its copy has them otherwise. 0, or -1
+ * with |problem|. */
 int host_folders_renew(struct host_folders *folders, struct site *site, const struct binding *job,
                        struct strbuf *problem);
 /* Takes a RECORD_MIRROR. Returns true if |site| is to be decided and to get its inventory again, or

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "durable/locator.h"
+#include "run/files/run_outside.h"
 #include "run/protocol/launch_job.h"
 #include "wire/tid.h"
 
@@ -23,6 +24,7 @@ void remote_free(struct remote *remote)
     mirror_upload_end(&remote->site.upload);
     strbuf_fini(&remote->site.remark);
     strbuf_fini(&remote->site.shortage);
+    strbuf_fini(&remote->site.offers);
     strbuf_fini(&remote->kept_folder);
     strbuf_fini(&remote->verdict);
     strbuf_fini(&remote->standby_problem);
@@ -123,7 +125,8 @@ void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t 
                        struct strbuf *problem)
 {
     struct site *site = &remote->site;
-    if (remote->state == PREPARING && !site->has_setup) {
+    const bool is_new = remote->state == PREPARING && !site->has_setup;
+    if (is_new) {
         plan_send(plan, site, problem);
     } else if (remote->edition != edition) {
         record_put(sender_tail(&site->sender), RECORD_RECALL, 0, NULL, 0);
@@ -131,6 +134,8 @@ void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t 
     } else {
         plan_send_inventory(site);
     }
+    if ((is_new || remote->edition != edition) && problem->length == 0)
+        run_outside_offer(plan, site, NULL);
     remote->awaits_setup = false;
     remote->edition = edition;
 }

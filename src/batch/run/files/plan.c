@@ -289,11 +289,14 @@ static const char *copy_setting(const struct plan *plan)
                                                                                           : given;
 }
 
+bool plan_may_send(const struct plan *plan)
+{
+    return settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0;
+}
+
 bool plan_wants_copy(const struct plan *plan)
 {
-    return plan->options->copies_folder ||
-           (!plan->options->workdir &&
-            settings_take(SETTING_PVM_COPY, variable_of(plan, "PVM_COPY")).number != 0);
+    return plan->options->copies_folder || (!plan->options->workdir && plan_may_send(plan));
 }
 
 struct inventory_size plan_limit(const struct plan *plan)
@@ -411,6 +414,11 @@ static bool is_users_host(const struct site *site)
     return site->is_own && !site->hello.node;
 }
 
+bool plan_is_at_home(const struct plan *plan, const struct site *site)
+{
+    return is_users_host(site) || is_here(plan, site);
+}
+
 static bool marks_match(const char *ours, const char *theirs)
 {
     return *ours && *theirs && !folder_marks_differ(ours, theirs);
@@ -443,8 +451,7 @@ unsigned plan_doubts(const struct plan *plan, const struct site *site)
     unsigned doubts = 0;
     if (!is_folder_certain(plan, site) && needs_proof(plan->folder_mark, site->hello.folder_mark))
         doubts |= DOUBTS_FOLDER;
-    if (!is_users_host(site) && !is_here(plan, site) &&
-        needs_proof(plan->home_mark, site->hello.home_mark))
+    if (!plan_is_at_home(plan, site) && needs_proof(plan->home_mark, site->hello.home_mark))
         doubts |= DOUBTS_HOME;
     return doubts;
 }

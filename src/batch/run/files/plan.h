@@ -60,6 +60,7 @@ struct site {
     uint32_t slots;
     const struct strbuf *descriptions; /* of the PLAN_PROGRAMS, each maybe empty */
     struct sender sender;
+    struct strbuf offers;       /* run/files/outside_files.h */
     const struct map *withheld; /* from the job that is being sent: run/files/carry_over.h */
     /* For run/controller/host_folders.h. */
     const struct strbuf *inventory; /* that it is to get; NULL = none */
@@ -94,6 +95,8 @@ void plan_list_program(const struct plan *plan, struct strbuf *files);
 /* Writes the body of RECORD_DESCRIBE for one of the PLAN_PROGRAMS, or returns false if each host
  * simply runs its own. */
 bool plan_describe(const struct plan *plan, size_t index, struct strbuf *words);
+/* False if PVM_COPY forbids sending what no option names. */
+bool plan_may_send(const struct plan *plan);
 /* False if the options or PVM_COPY rule out a copy of the folder. */
 bool plan_wants_copy(const struct plan *plan);
 /* The limit for the inventory of a copy. With --copy-folder it only decides about links. */
@@ -105,6 +108,8 @@ bool plan_is_log(const struct plan *plan, const char *name);
 bool plan_concerns_folder(const struct plan *plan, const struct site *site);
 /* True if its jobs may write into the run's very folder. */
 bool plan_sees_folder(const struct plan *plan, const struct site *site);
+/* True if it is on the user's computer. */
+bool plan_is_at_home(const struct plan *plan, const struct site *site);
 /* True if its home is the user's. */
 bool plan_shares_home(const struct plan *plan, const struct site *site);
 /* The set of enum doubt: what these two take from marks alone, and |site| must yet prove. */

@@ -6,8 +6,10 @@
 #include "base/names.h"
 #include "base/time_units.h"
 #include "os/ignore.h"
+#include "run/files/sender.h"
 #include "run/storing/placement.h"
 #include "run/util/first_names.h"
+#include "run/util/folder.h"
 #include "run/util/folder_state.h"
 #include "run/util/tree.h"
 
@@ -73,26 +75,54 @@ static bool is_left_out(const struct strbuf *patterns, const char *name)
 struct search {
     struct read_only *data;
     char folder[PATH_BYTES];
+    bool holds_home;
     struct strbuf ignored; /* the patterns of os/ignore.h */
     struct strbuf *error;
 };
 
-/* Returns false if copies leave |path| out. */
+bool read_only_is_left_out(const char *folder, const char *name)
+{
+    struct strbuf patterns = {0};
+    const bool is_out = ignore_read(&patterns, folder) || is_left_out(&patterns, name);
+    strbuf_fini(&patterns);
+    return is_out;
+}
+
+/* Keeps the user's spelling, ../NAME or absolute, since her programs will use that too. */
+static void add_outside(const struct search *search, const char *path, const char *place)
+{
+    char real[PATH_BYTES], name[PATH_BYTES];
+    const char *home = getenv("HOME");
+    if (!realpath(place, real))
+        str_copy(real, sizeof(real), place);
+    if (path_lies_in(search->folder, real) ||
+        (home && realpath(home, name) && path_lies_in(name, real)))
+        text_fail(search->error,
+                  "the read-only data %s hold this directory or your home; name the parts that are "
+                  "needed",
+                  path);
+    else if (S_ISREG(file_mode(real)))
+        sender_check(real, search->error);
+    add_name(search->data, *path == '/' ? place : path_from(search->folder, place, name));
+}
+
+/* Returns false if copies leave |path| out. In a copy of the home, an absolute path leads to the
+ * host's own. */
 static bool add_path(const struct search *search, const char *path)
 {
     char place[PATH_BYTES];
     resolve_path(search->folder, path, place);
     if (!path_lies_in(place, search->folder)) {
-        text_fail(search->error,
-                  "the read-only data %s lie outside this folder; link them into it with `ln -s`, "
-                  "and use the link's name",
-                  path);
-        return false;
+        add_outside(search, path, place);
+        return true;
     }
     const char *name = place + strlen(search->folder);
     name += strspn(name, "/");
+    const bool is_lent = *path == '/' && *name && search->holds_home;
+    if (is_lent)
+        add_outside(search, path, place);
     add_name(search->data, *name ? name : ".");
-    return !is_left_out(&search->ignored, name);
+    return is_lent || !is_left_out(&search->ignored, name);
 }
 
 static void add_matches(const struct search *search, const char *pattern, bool may_come)
@@ -105,7 +135,7 @@ static void add_matches(const struct search *search, const char *pattern, bool m
         is_any_copied |= add_path(search, path);
     if (paths.length == 0)
         text_fail(search->error,
-                  "there are no read-only data \"%s\"; name a file or folder in this folder",
+                  "there are no read-only data \"%s\"; name a file or directory",
                   pattern);
     else if (!is_any_copied)
         text_fail(search->error,
@@ -129,6 +159,8 @@ void read_only_find(struct read_only *data, const struct strbuf *given, bool may
     struct search search = {.data = data, .error = error};
     if (given->length == 0 || !realpath(".", search.folder))
         return;
+    search.holds_home = folder_holds_home(
+        &(struct strbuf){.text = search.folder, .length = strlen(search.folder) + 1});
     ignore_read(&search.ignored, search.folder);
     WORDS_EACH(pattern, given)
         add_matches(&search, pattern, may_come);
@@ -195,7 +227,7 @@ void read_only_note_added(const struct strbuf *given, uint64_t since_us,
     read_only_find(&additions.data, given, false, &ignored);
     first_names_index(first_names, &additions.first_names);
     WORDS_EACH(name, &additions.data.names) {
-        if (*name == *READ_ONLY_ADDED)
+        if (*name == *READ_ONLY_ADDED || *name == '/' || str_has_prefix(name, "../"))
             continue;
         note_added(&additions, name, strlen(name), true); /* a pattern may match it */
         search_added(&additions, name, str_equal(name, ".") ? 0 : strlen(name));

@@ -16,14 +16,18 @@
 
 /* Begins as zeros. */
 struct read_only {
-    struct strbuf names; /* word list: as in the inventory, or "." for the whole folder */
-    struct map keys;     /* their path_key() */
+    /* Word list: as in the inventory, or "." for the whole folder. Those of
+     * run/files/outside_files.h are absolute, or begin with "../". */
+    struct strbuf names;
+    struct map keys; /* their path_key() */
 };
 
 /* Adds the paths and patterns of the word list |given|, as the user has written them in the
  * working directory. Sets |error| for one that no copy would have, unless it |may_come| later. */
 void read_only_find(struct read_only *data, const struct strbuf *given, bool may_come,
                     struct strbuf *error);
+/* True if copies leave out the entry |name| of the working directory |folder|. */
+bool read_only_is_left_out(const char *folder, const char *name);
 /* After a run with these |given| paths: notes the files below them that this process has stored.
  * If jobs have run in the folder itself from |since_us| on, which is NEVER otherwise, it also notes
  * the files that have appeared since. |first_names| (run/util/first_names.h) may be empty. */

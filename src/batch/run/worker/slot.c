@@ -10,7 +10,6 @@
 #include "run/files/in_place.h"
 #include "run/protocol/launch_job.h"
 #include "run/launch/launch_tree.h"
-#include "run/util/same_path.h"
 #include "run/worker/job_loading.h"
 #include "run/worker/remains.h"
 #include "run/worker/way_out.h"
@@ -105,13 +104,12 @@ static void spill_pipes(struct slot *slot)
 }
 
 /* In the job's process. */
-static void enter_same_path(const void *context)
+static void enter_mounts(const void *context)
 {
     const struct slot *slot = context;
-    const struct strbuf *folder = &slot->collection.folder;
     struct strbuf error = {0};
-    if (same_path_enter(&slot->place->folders, folder->length ? folder->text : slot->place->here,
-                        SAME_PATH_ALONE, &error) == 0)
+    if (workplace_enter(slot->place, slot->job.number, strbuf_text(&slot->collection.folder),
+                        &error) == 0)
         return;
     dprintf(STDERR_FILENO, "pvm run: %s\n", error.text);
     _exit(EXIT_CANNOT_RUN);
@@ -139,7 +137,7 @@ static int execute_program(struct slot *slot, char *path, char **words)
         .argv = words + 1,
         .environment = grants_enter(grants, setup, &slot->job, environment),
         .directory = slot->collection.folder.text,
-        .enter = slot->place->mounts_folder ? enter_same_path : NULL,
+        .enter = workplace_has_mounts(slot->place, slot->job.number) ? enter_mounts : NULL,
         .context = slot,
         .stdin_fd = block_fd,
         .stdout_fd = slot->pipes[STREAM_OUT][1],
@@ -664,7 +662,7 @@ static void send_result(struct slot *slot)
     const bool is_wanted = !slot->result.is_cut || slot->outbox->eviction.hands_back;
     if (is_wanted) {
         result_put(&slot->outbox->batch, RECORD_RESULT, slot->job.number, &slot->result);
-        scratch_release(&slot->place->scratch, slot->job.number);
+        workplace_release(slot->place, slot->job.number);
     }
     grants_end_job(&slot->place->grants, &slot->place->setup, &slot->job, &slot->result);
     if (result_is_success(&slot->result))

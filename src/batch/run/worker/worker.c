@@ -119,7 +119,7 @@ static void return_backlog(struct worker *worker, uint64_t job)
         if (job && waiting->job.number != job)
             continue;
         record_put(&worker->outbox.batch, RECORD_RETURNED, waiting->job.number, NULL, 0);
-        scratch_release(&worker->place.scratch, waiting->job.number);
+        workplace_release(&worker->place, waiting->job.number);
         grants_return_job(&worker->place.grants);
         strbuf_fini(&waiting->job.values);
         remove_from_backlog(worker, waiting);
@@ -150,6 +150,8 @@ static void start_backlog(struct worker *worker)
         if (problem->length > 0)
             break;
         struct waiting_job *waiting = LIST_ENTRY(worker->backlog.next, struct waiting_job, link);
+        if (outside_places_await(&worker->place.outside, waiting->job.number))
+            break;
         waiting->job.slot = (uint32_t)(slot - worker->slots) + 1;
         worker->is_making_tree = worker->place.copy.scratch &&
                                  !folder_copy_prepare(&worker->place.copy, waiting->job.slot);
@@ -369,6 +371,10 @@ static void take_record(struct worker *worker, const struct record *record)
             record_put(place->batch, RECORD_READY, place->grants.job_count, NULL, 0);
         }
         break;
+    case RECORD_OUTSIDE:
+        outside_places_take(&place->outside, &place->scratch, record, place->batch);
+        worker->send_us = 0;
+        break;
     case RECORD_READ_ONLY:
         read_only_take(&place->copy.read_only, record->body);
         break;
@@ -457,6 +463,7 @@ static void take_adoption(struct worker *worker, int gateway)
     grants_begin_anew(&worker->place.grants);
     share_begin_anew(&worker->share);
     watcher_forget(&worker->outbox.watcher);
+    outside_places_begin_anew(&worker->place.outside);
     file_receiver_fini(&worker->place.scratch.receiver);
     text_cut(batch, 0);
     say_hello(worker, RECORD_ADOPTED, worker->place.grants.job_count);

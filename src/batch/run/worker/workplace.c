@@ -352,6 +352,31 @@ int workplace_admit(struct workplace *place, const struct binding *job,
     return 0;
 }
 
+void workplace_release(struct workplace *place, uint64_t job)
+{
+    outside_places_release(&place->outside, job);
+    scratch_release(&place->scratch, job);
+}
+
+bool workplace_has_mounts(const struct workplace *place, uint64_t job)
+{
+    return place->mounts_folder || outside_places_have_mounts(&place->outside, job);
+}
+
+/* The copy is mounted last, since the way to it may lie in the shadow. */
+int workplace_enter(const struct workplace *place, uint64_t job, const char *folder,
+                    struct strbuf *error)
+{
+    char path[PATH_BYTES];
+    path_reached(place->here, folder, path);
+    if (outside_places_enter(&place->outside, job, error) < 0)
+        return -1;
+    if (place->mounts_folder)
+        return same_path_enter(&place->folders, *folder ? folder : place->here, SAME_PATH_ALONE,
+                               error);
+    return chdir(path) < 0 ? fail_to_write(error, path) : 0;
+}
+
 /* ---- the program ---- */
 
 int workplace_find(const struct workplace *place, const char *folder, const char *name,

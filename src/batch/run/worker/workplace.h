@@ -11,6 +11,7 @@
 #include "run/worker/grants.h"
 #include "run/worker/guard.h"
 #include "run/files/collect.h"
+#include "run/files/outside_places.h"
 #include "run/files/tree_place.h"
 #include "run/launch/standby_copy.h"
 #include "run/util/termseq.h"
@@ -48,6 +49,7 @@ struct workplace {
     struct named_paths named_paths;
     struct job_loading loading;
     struct folder_copy copy;
+    struct outside_places outside;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
     bool awaits_check;        /* files of the copy may still come */
     char here[PATH_BYTES];        /* the worker's working directory */
@@ -79,6 +81,14 @@ void workplace_check(struct workplace *place, bool may_ask);
  * for the job. 0, or -1 with errno if the folder of --workdir is at fault. */
 int workplace_admit(struct workplace *place, const struct binding *job,
                     struct collection *collection);
+/* Removes the files that have come for |job|. */
+void workplace_release(struct workplace *place, uint64_t job);
+/* True if |job| needs mounts of its own. */
+bool workplace_has_mounts(const struct workplace *place, uint64_t job);
+/* Then its process makes them, and enters its |folder|, or for "" the worker's. 0, or -1 with
+ * |error|. */
+int workplace_enter(const struct workplace *place, uint64_t job, const char *folder,
+                    struct strbuf *error);
 /* The jobs' value of the variable that begins with |prefix|, such as "PATH="; or NULL. */
 const char *workplace_variable(const struct workplace *place, const char *prefix);
 /* Puts |variable| into the jobs' environment, without copying it. */

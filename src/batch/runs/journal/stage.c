@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "run/files/named_files.h"
+#include "run/files/run_outside.h"
 #include "run/mirror/hashing.h"
 #include "run/mirror/mirror.h"
 #include "run/storing/file_receiver.h"
@@ -152,6 +153,22 @@ void stage_pack(struct packing *packing, const char *path, bool is_common)
     tree_follow(path, pack_entry, packing, packing->error);
     put_stamp(packing, name, stamp, is_common);
     packing->count++;
+}
+
+void stage_list_outside(struct packing *packing, const struct plan *plan, const struct binding *job,
+                        struct strbuf *paths)
+{
+    const uint64_t limit_bytes = INVENTORY_SMALL.bytes;
+    struct strbuf found = {0};
+    struct stat status;
+    run_outside_list(plan, job, limit_bytes - MIN_OF(packing->outside_bytes, limit_bytes), &found);
+    WORDS_EACH(path, &found) {
+        if (!set_add(&packing->outside, path_key(path)) || stat(path, &status) < 0)
+            continue;
+        packing->outside_bytes += job ? (uint64_t)status.st_size : 0;
+        words_add(paths, path);
+    }
+    strbuf_fini(&found);
 }
 
 void stage_pack_lists(struct packing *packing, const struct plan *plan)
@@ -409,6 +426,7 @@ void stage_finish(struct packing *packing, struct wr *jobs)
     hand_over(packing);
     wr_fini(jobs);
     map_fini(&packing->seen);
+    map_fini(&packing->outside);
     map_free_values(&packing->first_names);
 }
 

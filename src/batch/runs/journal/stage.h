@@ -41,6 +41,8 @@ struct packing {
     struct strbuf *added_paths;
     struct wr records;
     struct map seen;
+    struct map outside; /* the set of the paths of stage_list_outside(), */
+    uint64_t outside_bytes; /* and the size of those that jobs name */
     struct map first_names; /* for inode_first_name() */
     size_t count;           /* of the paths that were packed */
 };
@@ -50,6 +52,10 @@ bool stage_differs(const struct packing *packing, const char *path);
 /* If stage_differs(), packs |path| and all below it, following links. |is_common| if it is for all
  * jobs. */
 void stage_pack(struct packing *packing, const char *path, bool is_common);
+/* Appends to the word list the files outside the run's folder that |job| names, or with NULL those
+ * for all jobs. No host has said yet what it lacks, so the inputs of jobs have a low limit. */
+void stage_list_outside(struct packing *packing, const struct plan *plan, const struct binding *job,
+                        struct strbuf *paths);
 /* If a file was packed, adds the lists by which a controller knows the libraries of each program
  * (PROGRAM_LISTS in os/program_files.h). No loader can follow a run path below another root. */
 void stage_pack_lists(struct packing *packing, const struct plan *plan);

@@ -443,6 +443,7 @@ uint64_t launch_pack_jobs(const struct plan *plan, struct feed *feed, struct pac
             continue;
         }
         plan_list_files(plan, &job, &files);
+        stage_list_outside(packing, plan, &job, &files);
         if (packing->added_paths)
             named_files_list(&plan->options->template, &job, NAMED_ALL, packing->added_paths);
         journal_put_text(&body, job.values.text, job.values.length);
@@ -501,6 +502,7 @@ static void write_journal(char *const *argv, const struct plan *plan, struct fee
         judging_put_brief(&packing.records, plan);
         wr_bytes(&packing.records, records.at, rd_left(&records));
         spec_list_common_files(plan, &common);
+        stage_list_outside(&packing, plan, NULL, &common);
         WORDS_EACH(file, &common)
             stage_pack(&packing, file, true);
         stage_pack_lists(&packing, plan);

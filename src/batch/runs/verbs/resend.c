@@ -59,13 +59,15 @@ static bool will_run(const struct resend *resend, uint64_t number)
                                      (!resend->retried || resend->retried[number]));
 }
 
-static void list_inputs(const struct resend *resend, struct strbuf *files)
+static void list_inputs(const struct resend *resend, struct packing *packing, struct strbuf *files)
 {
     for (uint64_t number = 1; number <= resend->catalog->count; number++) {
         if (!will_run(resend, number))
             continue;
         struct binding job = outcome_binding(resend->catalog, number, 0);
         plan_list_files(&resend->spec->plan, &job, files);
+        if (packing)
+            stage_list_outside(packing, &resend->spec->plan, &job, files);
         strbuf_fini(&job.values);
     }
 }
@@ -134,8 +136,9 @@ int resend_changed(const struct resend *resend)
     struct strbuf common = {0}, inputs = {0};
     const int former = enter_folder(resend);
     spec_list_common_files(&resend->spec->plan, &common);
-    list_inputs(resend, &inputs);
+    list_inputs(resend, former >= 0 ? &packing : NULL, &inputs);
     if (former >= 0) {
+        stage_list_outside(&packing, &resend->spec->plan, NULL, &common);
         store_results(resend);
         note_added_here(resend);
         WORDS_EACH(path, &common)

@@ -18,6 +18,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #define GET_PARENT _IO(0xb7, 0x2) /* NS_GET_PARENT of ioctl_ns(2), which old headers lack */
 
@@ -270,31 +271,52 @@ static int mount_replica(const struct gap *gap)
     return status == 0 && is_root ? chroot(replica) : status;
 }
 
+static bool is_plain_file(const char *path)
+{
+    struct stat status;
+    return stat(path, &status) == 0 && S_ISREG(status.st_mode);
+}
+
 /* A file in a blank folder would vanish with it, so the folder becomes read-only. */
-static int make_way(const char *path)
+static int make_way(const char *path, bool is_file)
 {
     struct gap first, next;
-    if (!find_gap(path, &first))
+    if (!find_gap(path, &first) || (is_file && is_plain_file(path)))
         return 0;
-    const bool has_stub = hold_stub(&first);
+    const bool has_stub = !is_file && hold_stub(&first);
     if ((has_stub ? mount_blank(first.path) : mount_replica(&first)) < 0)
         return -1;
-    while (find_gap(path, &next))
+    while (find_gap(path, &next) && !(is_file && str_equal(next.path, path)))
         if (mkdir(next.path, S_IRUSR | S_IXUSR) < 0)
             return -1;
+    if (is_file && mknod(path, S_IFREG, 0) < 0)
+        return -1;
     return mount(NULL, has_stub ? first.path : first.above, NULL,
                  MS_REMOUNT | MS_BIND | MS_RDONLY | BLANK_FLAGS, NULL);
 }
 
 /* ---- the mounts; these functions write the |error| ---- */
 
-static int mount_at(const char *folder, const char *path, struct strbuf *error)
+/* A user namespace may not drop the flags that the mount has come with. */
+static int make_read_only(const char *path)
 {
+    struct statvfs disk;
+    if (statvfs(path, &disk) < 0)
+        return -1;
+    const unsigned long kept = disk.f_flag & (MS_NOSUID | MS_NODEV | MS_NOEXEC);
+    return mount(NULL, path, NULL, MS_REMOUNT | MS_BIND | MS_RDONLY | kept, NULL);
+}
+
+static int mount_at(const struct private_mount *wish, const char *path, struct strbuf *error)
+{
+    const char *folder = wish->folder;
     struct stat status;
     const bool exists = stat(folder, &status) == 0;
     if (exists && leads_to(path, &status))
         return 0;
-    if (!exists || make_way(path) < 0 || mount(folder, path, NULL, MS_BIND | MS_REC, NULL) < 0) {
+    if (!exists || make_way(path, S_ISREG(status.st_mode)) < 0 ||
+        mount(folder, path, NULL, MS_BIND | MS_REC, NULL) < 0 ||
+        (wish->is_read_only && make_read_only(path) < 0)) {
         strbuf_addf(error, "nothing can be mounted at %s (%s); make that folder there", path,
                     strerror(errno));
         return -1;
@@ -323,7 +345,7 @@ int private_mount_make(const struct private_mount *wish, struct strbuf *error)
     if (status < 0)
         explain_refusal(errno, error);
     for (const char *const *path = wish->paths; status == 0 && *path; path++)
-        status = mount_at(wish->folder, *path, error);
+        status = mount_at(wish, *path, error);
     fd_close(&turn);
     return status;
 }

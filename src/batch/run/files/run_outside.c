@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Collects the paths of a job, and those of the files that travel otherwise. */
+#include "run/files/run_outside.h"
+
+#include "run/files/named_files.h"
+#include "run/files/outside_files.h"
+#include "run/util/tree.h"
+
+struct inquiry {
+    struct outside_source source;
+    struct outside_request request;
+    struct strbuf named, apart;
+};
+
+static void list_apart(const struct plan *plan, const struct binding *job, struct strbuf *paths)
+{
+    char path[PATH_BYTES];
+    struct strbuf names = {};
+    struct named_code code;
+    text_append(&names, &plan->basefiles);
+    if (job)
+        plan_list_files(plan, job, &names);
+    if (*plan->program_path)
+        words_add(&names, plan->program_path);
+    for (size_t i = 0; named_code_at(&plan->named_code, i, &code); i++)
+        words_add(&names, code.path);
+    WORDS_EACH(name, &names)
+        words_add(paths, path_reached(plan->folders.text, name, path));
+    strbuf_fini(&names);
+}
+
+static void begin_inquiry(struct inquiry *inquiry, const struct plan *plan,
+                          const struct binding *job)
+{
+    const struct options *options = plan->options;
+    *inquiry = (struct inquiry){.source = {.folders = &plan->folders,
+                                           .home = plan_home(plan),
+                                           .root = plan->root,
+                                           .per_host = &options->per_host,
+                                           .apart = &inquiry->apart,
+                                           .omits_neighbours = options->workdir != nullptr}};
+    if (options->is_nonall || options->launch || !plan_may_send(plan))
+        return;
+    inquiry->request = (struct outside_request){.named = &inquiry->named};
+    named_files_list(&options->template, job, NAMED_INPUTS, &inquiry->named);
+    if (inquiry->named.length > 0)
+        list_apart(plan, job, &inquiry->apart);
+}
+
+static void end_inquiry(struct inquiry *inquiry)
+{
+    strbuf_fini(&inquiry->named);
+    strbuf_fini(&inquiry->apart);
+}
+
+void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job)
+{
+    struct inquiry inquiry;
+    if (plan_is_at_home(plan, site))
+        return;
+    begin_inquiry(&inquiry, plan, job);
+    inquiry.source.omits_home = plan_shares_home(plan, site);
+    inquiry.request.read_only = job ? nullptr : &plan->read_only.names;
+    outside_files_offer(&inquiry.source, inquiry.request, job ? job->number : 0, &site->offers,
+                        &site->sender);
+    end_inquiry(&inquiry);
+}
+
+void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,
+                        bool is_current)
+{
+    const struct outside_source source = {
+        .folders = &plan->folders, .home = plan_home(plan), .root = plan->root};
+    outside_files_answer(&source, wish, is_current, &site->offers, &site->sender);
+}
+
+void run_outside_list(const struct plan *plan, const struct binding *job, uint64_t limit_bytes,
+                      struct strbuf *paths)
+{
+    struct inquiry inquiry;
+    begin_inquiry(&inquiry, plan, job);
+    inquiry.request.read_only = job ? nullptr : &plan->read_only.names;
+    outside_files_list(&inquiry.source, inquiry.request, limit_bytes, paths);
+    end_inquiry(&inquiry);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What the plan of a run means for run/files/outside_files.h. */
+#ifndef RUN_FILES_RUN_OUTSIDE_H
+#define RUN_FILES_RUN_OUTSIDE_H
+
+#include "run/files/plan.h"
+
+/* Offers the files of |job|, or with nullptr those for all jobs. */
+void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job);
+/* Takes a RECORD_OUTSIDE, as outside_files_answer() does. */
+void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,
+                        bool is_current);
+/* For a detached run, as outside_files_list(). */
+void run_outside_list(const struct plan *plan, const struct binding *job, uint64_t limit_bytes,
+                      struct strbuf *paths);
+
+#endif
