@@ -28,7 +28,7 @@ struct private_mount {
     /* Take the user namespace of a process that has the same mount. Only then can the two open each
      * other's descriptors and memory. */
     bool joins;
-    bool is_read_only;
+    bool is_read_only; /* such a mount makes no stub */
 };
 
 /* The process must have one thread. Returns 0, or -1 with cause and remedy in |error|; it should

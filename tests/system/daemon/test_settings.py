@@ -105,7 +105,7 @@ def test_a_running_machine_with_a_weaker_seal_than_the_variables_is_named(vm, ru
 
 
 def test_a_daemon_and_a_task_name_a_bad_value_once_and_go_on(vm):
-    warning = "PVM_COPY=never: must be off, on or always; using the default on"
+    warning = "PVM_COPY=never: must be off, on or always; using the default always"
     assert vm.sh("PVM_COPY=never pvm add local").err.count(warning) == 1
     assert warning in vm.sh("pvm log").out
     outcome = vm.sh("PVMTASK=some pvm", text="spawn /bin/true\nspawn /bin/true\n")

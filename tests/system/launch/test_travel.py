@@ -2,7 +2,7 @@
 """The user's programs travel to hosts with files of their own (pvm_spawn(3)).
 
 Cases are drawn from seeds: the way to start it, its kind, what each host has, and a fault during
-the copy. Every result must come from the new build, unless the terminal has named its host.
+the copy. Every result must come from the new build, unless PVM_COPY=on lets a host keep its own.
 PVM_TEST_SEEDS=FIRST-LAST chooses the seeds."""
 import fcntl
 import os
@@ -30,9 +30,10 @@ MAIN_C = r"""#include <stdio.h>
 const char *build(void);
 int main(void) { return printf("%s=%s\n", getenv("PVM_TMP"), build()) < 0; }"""
 SCRIPT = b'#!/bin/sh\necho "$PVM_TMP=%s"\n' % MARK
+KEEP_OWN = "export PVM_COPY=on; "
 # COPY stands for --copy or nothing.
 WAYS = {
-    "pvm_spawn": "test COPY && export PVM_COPY=always; travel spawn 3 ./prog",
+    "pvm_spawn": "travel spawn 3 ./prog",
     "spawn": "pvm spawn --follow COPY -3 ./prog",
     "launch": "pvm COPY -np 3 ./prog",
     "run": "pvm run COPY -n 3 $PWD/prog",
@@ -41,7 +42,7 @@ WAYS = {
     "detached": "pvm run COPY --detach --name d --no-local -j1 ./prog ::: 1 2 3 && "
                 "pvm runs d follow >/dev/null; s=$?; pvm runs d fetch; "
                 "pvm runs d remove --force >/dev/null 2>&1; exit $s",
-    "python": "test COPY && export PVM_COPY=always; PYTHON -c 'import pvm, time\n"
+    "python": "PYTHON -c 'import pvm, time\n"
               "for task in pvm.hosts() and pvm.spawn(\"./prog\", count=3):\n"
               "    while not (ended := task.ended): time.sleep(0.01)\n"
               "    if ended.how == \"host lost\": raise SystemExit(task.host + \" was lost\")'"}
@@ -128,6 +129,12 @@ def user(build):
 
 # ---- drawn cases ----
 
+def with_flag(line, flag):
+    if flag == KEEP_OWN:
+        return flag + line.replace(" COPY", "")
+    return line.replace(" COPY", " " + flag)
+
+
 def disturb(user, child, before, act):
     """Calls |act| when a host has begun to copy."""
     while child.poll() is None:
@@ -164,11 +171,11 @@ def run_with_fault(user, fault, folder, line, compile_again):
     return outcome
 
 
-def judge(outcome, flag, states, fault, new):
+def judge(outcome, keeps_own, states, fault, new):
     status, results, said = outcome
     for host, build in results:
         if build == "old":
-            assert not flag and re.search(host + r'(, \w+)*"?: it uses its own ', said), outcome
+            assert keeps_own and re.search(host + r'(, \w+)*"?: it uses its own ', said), outcome
         else:  # here the task may have begun before the compiler, and read its files later
             assert build == new or (host, fault) == ("here", "compiled again"), outcome
     if status and fault in ERRORS:
@@ -176,7 +183,7 @@ def judge(outcome, flag, states, fault, new):
     else:
         assert status == 0 and len(results) == 3, outcome
     if fault not in ERRORS:
-        assert ("differs" in said) <= ("stale" in states.values() and not flag), outcome
+        assert ("differs" in said) <= ("stale" in states.values() and keeps_own), outcome
 
 
 RESULTS = [("here", "new"), ("north", "new"), ("south", "new")]
@@ -192,7 +199,8 @@ LOST = 'host "south" was lost'
          needless_warning={"said": "it differs"})
 def test_the_judge(change, is_right):
     outcome = change.get("status", 0), change.get("results", RESULTS), change.get("said", "")
-    assert accepts(judge, outcome, "", {"north": "absent"}, change.get("fault"), "new") == is_right
+    assert accepts(judge, outcome, True, {"north": "absent"}, change.get("fault"),
+                   "new") == is_right
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(7, 56, 280))
@@ -201,7 +209,7 @@ def test_drawn_case(user, seed):
     way, fault = list(WAYS)[seed % len(WAYS)], draw.choice(FAULTS)
     if way == "python" and user.run([sys.executable, "-c", "import pvm._core"]).status:
         pytest.skip("no Python package in this build")
-    kind, flag = draw.choice(KINDS), draw.choice(["", "", "--copy"])
+    kind, flag = draw.choice(KINDS), draw.choice(["", KEEP_OWN, "--copy"])
     states = {host: draw.choice(STATES) for host in HOSTS}
     new = "new%d" % seed
     print(f"{way} {flag}, {kind}, {states}, fault: {fault}")
@@ -213,12 +221,11 @@ def test_drawn_case(user, seed):
             user.put(host, folder, kind, new if state == "same" else "old")
     own = {path: path.read_bytes() for host in HOSTS
            for path in fakessh.own_view(user.tmp, host, folder).rglob("*") if path.is_file()}
-    line = WAYS[way].replace("test COPY", "true" if flag else "false")
-    line = line.replace(" COPY", " " + flag).replace("PYTHON ", sys.executable + " ")
+    line = with_flag(WAYS[way], flag).replace("PYTHON ", sys.executable + " ")
     outcome = run_with_fault(user, fault, folder, line,
                              lambda: user.put(None, folder, kind, "newer"))
     assert all(path.read_bytes() == content for path, content in own.items()), "overwritten"
-    judge(outcome, flag, states, fault, new)
+    judge(outcome, flag == KEEP_OWN, states, fault, new)
 
 
 # ---- stories ----
@@ -240,13 +247,14 @@ def test_a_spawn_whose_program_cannot_be_opened_yet_holds_up_no_other(user):
         assert len(user.outcome_of(child)[1]) == count
 
 
-def test_a_host_with_another_build_is_named_once_with_both_dates_and_the_remedy(user):
+def test_a_host_with_another_build_gets_hers_or_is_named_once_with_both_dates(user):
     folder = user.place("script", "new")
     user.put("south", folder, "script", "old")
     os.utime(user.view("south", folder) / "prog", (1e9, 1e9))
-    status, results, said = user.run_in(folder, "travel spawn 9 ./prog")
+    assert {build for _, build in user.run_in(folder, "travel spawn 3 ./prog")[1]} == {"new"}
+    status, results, said = user.run_in(folder, KEEP_OWN + "travel spawn 9 ./prog")
     assert status == 0 and results.count(("south", "old")) == 3 and len(results) == 9
-    warnings = re.findall(r'"south".*/prog of 2001-09-.*yours of 20.*PVM_COPY=always', said)
+    warnings = re.findall(r'"south".*/prog of 2001-09-.*yours of 20.*unset PVM_COPY', said)
     assert len(warnings) == 1, said
 
 
@@ -309,25 +317,22 @@ def test_a_run_tells_of_a_build_that_comes_while_a_job_starts(user):
     assert results == [("here", "second")] and "prog has changed" in said, (results, said)
 
 
-def test_a_program_behind_the_first_word_travels_or_is_warned_of_once(user):
+def test_a_program_behind_the_first_word_travels(user):
     folder = user.place("script", "new")
     user.put(None, folder + "/x", "library", "new")
     user.put("south", folder, "script", "old")
     user.put("south", folder + "/x", "library", "old")
     for host in None, "south":
         (user.view(host, folder) / "prog").chmod(0o644)
-    run = "pvm run COPY -n 3 "
+    run = "pvm run -n 3 "
     lines = [run + "sh -e prog", run + "'cd x && A=1 timeout 9 ./prog | cat'",
-             "pvm COPY -np 3 sh prog"]
+             "pvm -np 3 sh prog"]
     lines += [run + "sh -c 'sh \"prog\"'", run + "env A=1 nice -n 1 x/prog",
-              "pvm spawn --follow COPY -3 $(which nice) $PWD/x/prog"] if pvmtest.FULL else []
+              "pvm spawn --follow -3 $(which nice) $PWD/x/prog"] if pvmtest.FULL else []
     for line in lines:
-        for flag, south in ("", "old"), ("--copy", "new"):
-            status, results, said = user.run_in(folder, line.replace("COPY", flag))
-            assert status == 0, (line, said)
-            assert sorted(results) == [("here", "new"), ("north", "new"), ("south", south)], (
-                line, results, said)
-            assert len(re.findall("south.*uses its own", said)) == (not flag), (line, said)
+        status, results, said = user.run_in(folder, line)
+        assert status == 0 and "uses its own" not in said, (line, said)
+        assert sorted(results) == RESULTS, (line, results, said)
     said = user.run_in(folder, "pvm spawn -south nice $PWD/x/prog")[2]
     assert 'no program "nice" in' in said, "a runner is searched as ever: " + said
 
@@ -337,7 +342,8 @@ def test_a_program_that_the_job_may_make_or_only_reads_stays_that_of_the_host(us
     user.view("north", folder)
     user.put("south", folder, "script", "old")
     user.put("north", folder + "/next", "script", "made")
-    _, results, said = user.run_in(folder, "pvm run -n 3 'cp next/prog .; ./prog; wc ./prog'")
+    _, results, said = user.run_in(
+        folder, "pvm run --workdir . -n 3 'cp next/prog .; ./prog; wc ./prog'")
     assert sorted(results) == [("here", "new"), ("north", "made"), ("south", "old")], said
     assert said.count("uses its own") == 1
 

@@ -228,20 +228,15 @@ def replace_member(user, draw, folder, line, files, seed):
         job.communicate(timeout=pvmtest.STEP_LIMIT_S)
 
 
-def judge(ended, wanted, line, flag, state, variables):
+def judge(ended, wanted, line, state, variables):
     status, results, said = ended
     outcome = line, wanted, status, results, said
     got = [loaded for is_north, loaded in results if is_north]
     assert "<bob" not in str(got), outcome
-    if status != 0:
-        # In a host's own folder the first command may make the second program, so only --copy
-        # sends that.
-        assert status in (1, 255) and len(wanted) == 2, outcome
-        assert not flag and state != "no folder", outcome
-        assert re.search("north: .* own folder.*--copy|north gets no jobs", said), outcome
-    elif got != [loaded for _, loaded in wanted]:
+    assert status == 0, outcome
+    if got != [loaded for _, loaded in wanted]:
         assert len(got) == len(wanted), outcome
-        assert not flag and re.search(r'north"?: it uses its own ', said), outcome
+        assert "LD_PRELOAD" in variables and re.search(r'north"?: it uses its own ', said), outcome
     elif state not in ("stale", "stale libraries") and not variables:
         assert not re.search("its own|leaves out", said), outcome
 
@@ -254,7 +249,7 @@ def judge(ended, wanted, line, flag, state, variables):
 def test_the_judge(change, is_right):
     results = [(True, name) for name in change.get("loaded", ["<a>", "<b>"])]
     ended = change.get("status", 0), results, change.get("said", "")
-    assert accepts(judge, ended, [(False, "<a>"), (False, "<b>")], "", "", "empty", "") == is_right
+    assert accepts(judge, ended, [(False, "<a>"), (False, "<b>")], "", "empty", "") == is_right
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(6, 300, 2000))
@@ -278,8 +273,6 @@ def test_drawn_case(user, seed):
         user.put(folder, files_of_host(state, files, seed), "north")
     line = WAYS[way].replace("COPY", flag).replace("PROGRAM", words[0])
     line = variables + line.replace("COMMAND", shlex.quote(command + " #"))
-    if flag and way == "pvm_spawn":
-        line = "export PVM_COPY=always; " + line
     if way == "replacement":
         line = line.replace("RUNNER", draw.choice(["", "env A=1"]))
         if variables and "env A=1" in line:
@@ -288,7 +281,7 @@ def test_drawn_case(user, seed):
         got = replace_member(user, draw, folder, line, files, seed)
         assert got == [wanted[0][1]], line
     else:
-        judge(user.run_in(folder, line), wanted, line, flag, state, variables)
+        judge(user.run_in(folder, line), wanted, line, state, variables)
     shutil.rmtree(user.tmp / folder)
 
 
@@ -384,9 +377,9 @@ def test_the_libraries_that_env_chooses_are_compared_and_sent(user):
     said = user.run_in("env", "pvm run --no-local 'LD_LIBRARY_PATH=v2 ./sim {}' ::: 1")[2]
     assert "the command sets LD_LIBRARY_PATH" in said
     user.put("env", project("old"), "north")
-    said = user.run_in("env", "pvm -np 2 " + command)[2]
+    said = user.run_in("env", "PVM_COPY=on pvm -np 2 " + command)[2]
     assert re.search('north"?: it uses its own .*v2/liba.so', said)
-    assert sorted(user.run_in("env", "pvm --copy -np 2 " + command)[1]) == both
+    assert sorted(user.run_in("env", "pvm -np 2 " + command)[1]) == both
 
 
 def test_a_host_that_lacks_the_build_of_ld_preload_is_named(user):

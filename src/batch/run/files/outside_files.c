@@ -66,8 +66,8 @@ static bool is_omitted(const struct outside_source *source, const char *name)
 {
     if (*name == '.')
         return source->omits_neighbours;
-    return source->omits_home && path_below(users_path(source, name, (char[PATH_BYTES]){0}),
-                                            source->home) != nullptr;
+    return source->omits_home &&
+           path_below(users_path(source, name, (char[PATH_BYTES]){0}), source->home) != nullptr;
 }
 
 /* Behind its first dots it has no others, since these could follow a link. */
@@ -126,8 +126,8 @@ static void add_named(struct search *search, const char *name)
         return;
     users_path(source, name, path);
     if (is_of_copy(source, name, path) ||
-        (source->per_host && (per_host_matches(source->per_host, path) ||
-                              per_host_matches(source->per_host, name))) ||
+        (source->per_host &&
+         (per_host_matches(source->per_host, path) || per_host_matches(source->per_host, name))) ||
         lies_in_any(path, source->apart) ||
         (!source->root && (!is_hers(source, path, &status) || is_ssh_key(search, path, &status))))
         return;

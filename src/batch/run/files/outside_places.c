@@ -238,10 +238,10 @@ int outside_places_enter(const struct outside_places *places, uint64_t job, stru
     int status = 0;
     outside_places_list_mounts(places, job, &paths);
     WORDS_EACH(path, &paths) {
-        const struct private_mount wish = {.folder = path_format(source, "%s%s", places->shadow,
-                                                                 path),
-                                           .paths = (const char *const[]){path, nullptr},
-                                           .is_read_only = true};
+        const struct private_mount wish = {
+            .folder = path_format(source, "%s%s", places->shadow, path),
+            .paths = (const char *const[]){path, nullptr},
+            .is_read_only = true};
         if (status == 0 && file_mode(source))
             status = private_mount_make(&wish, error);
     }

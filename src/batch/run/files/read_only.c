@@ -134,8 +134,7 @@ static void add_matches(const struct search *search, const char *pattern, bool m
     WORDS_EACH(path, &paths)
         is_any_copied |= add_path(search, path);
     if (paths.length == 0)
-        text_fail(search->error,
-                  "there are no read-only data \"%s\"; name a file or directory",
+        text_fail(search->error, "there are no read-only data \"%s\"; name a file or directory",
                   pattern);
     else if (!is_any_copied)
         text_fail(search->error,

@@ -58,6 +58,14 @@ static void hold_lock(struct scratch *scratch)
         rename(draft, path);
 }
 
+static void release_claims(struct loan *loan)
+{
+    WORDS_EACH(path, &loan->claims)
+        loans_release(path);
+    strbuf_fini(&loan->claims);
+    map_fini(&loan->claimed);
+}
+
 void scratch_close(struct scratch *scratch)
 {
     file_receiver_fini(&scratch->receiver);
@@ -339,14 +347,6 @@ bool scratch_borrow(struct scratch *scratch, uint64_t job, const char *path)
         words_add(&loan->paths, path);
     }
     return claim_path(scratch, loan, path);
-}
-
-static void release_claims(struct loan *loan)
-{
-    WORDS_EACH(path, &loan->claims)
-        loans_release(path);
-    strbuf_fini(&loan->claims);
-    map_fini(&loan->claimed);
 }
 
 /* Makes the folders that lead to |path|, and itself if it |is_folder|. The user's own may be closed

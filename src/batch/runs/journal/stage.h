@@ -41,7 +41,7 @@ struct packing {
     struct strbuf *added_paths;
     struct wr records;
     struct map seen;
-    struct map outside; /* the set of the paths of stage_list_outside(), */
+    struct map outside;     /* the set of the paths of stage_list_outside(), */
     uint64_t outside_bytes; /* and the size of those that jobs name */
     struct map first_names; /* for inode_first_name() */
     size_t count;           /* of the paths that were packed */

@@ -278,12 +278,12 @@ static bool is_plain_file(const char *path)
 }
 
 /* A file in a blank folder would vanish with it, so the folder becomes read-only. */
-static int make_way(const char *path, bool is_file)
+static int make_way(const char *path, bool is_file, bool may_leave_stub)
 {
     struct gap first, next;
     if (!find_gap(path, &first) || (is_file && is_plain_file(path)))
         return 0;
-    const bool has_stub = !is_file && hold_stub(&first);
+    const bool has_stub = may_leave_stub && !is_file && hold_stub(&first);
     if ((has_stub ? mount_blank(first.path) : mount_replica(&first)) < 0)
         return -1;
     while (find_gap(path, &next) && !(is_file && str_equal(next.path, path)))
@@ -314,7 +314,7 @@ static int mount_at(const struct private_mount *wish, const char *path, struct s
     const bool exists = stat(folder, &status) == 0;
     if (exists && leads_to(path, &status))
         return 0;
-    if (!exists || make_way(path, S_ISREG(status.st_mode)) < 0 ||
+    if (!exists || make_way(path, S_ISREG(status.st_mode), !wish->is_read_only) < 0 ||
         mount(folder, path, NULL, MS_BIND | MS_REC, NULL) < 0 ||
         (wish->is_read_only && make_read_only(path) < 0)) {
         strbuf_addf(error, "nothing can be mounted at %s (%s); make that folder there", path,

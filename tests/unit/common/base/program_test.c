@@ -48,6 +48,9 @@ static void test_rule(void)
     program = sample();
     program.files[1].size_bytes = PROGRAM_BYTES_MAX;
     EQUAL(program_decide(&program, PROGRAM_ABSENT, "x86_64", true), PROGRAM_TOO_LARGE, "a limit");
+    program.copy = PROGRAM_COPY_ALWAYS;
+    EQUAL(program_decide(&program, PROGRAM_DIFFERS, "x86_64", true), PROGRAM_TOO_LARGE,
+          "another build does not run in place of one above it");
 }
 
 static void test_whose(void)

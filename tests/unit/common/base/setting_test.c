@@ -28,8 +28,8 @@ static void test_good_values(void)
         {SETTING_PVM_COPY, "0", "off"},
         {SETTING_PVM_COPY, " No\r", "off"},
         {SETTING_PVM_COPY, "FALSE", "off"},
-        {SETTING_PVM_COPY, "", "on"},
-        {SETTING_PVM_COPY, " \r", "on"},
+        {SETTING_PVM_COPY, "", "always"},
+        {SETTING_PVM_COPY, " \r", "always"},
         {SETTING_PVM_BIND, "none", "off"},
         {SETTING_PVM_FABRIC_THREAD, "Yes", "on"},
         {SETTING_PVM_FABRIC_THREAD, "\ttrue\n", "on"},
@@ -71,7 +71,7 @@ static void test_good_values(void)
 static void test_bad_values(void)
 {
     static const struct example examples[] = {
-        {SETTING_PVM_COPY, "maybe", "on"},
+        {SETTING_PVM_COPY, "maybe", "always"},
         {SETTING_PVM_ALLOW_ROOT, "please", "on"},
         {SETTING_PVM_POLL, "1", "off"},
         {SETTING_PVM_SEAL, "no", "encrypt"},
@@ -105,7 +105,8 @@ static void test_messages(void)
     setting_complain(SETTING_PVM_SIZE, "-sz", "0", text);
     SAME_TEXT(text, "-sz 0 (PVM_SIZE): must be a whole number from 1 to 16384", "an option");
     setting_warn(SETTING_PVM_COPY, "maybe", text);
-    SAME_TEXT(text, "PVM_COPY=maybe: must be off, on or always; using the default on", "a warning");
+    SAME_TEXT(text, "PVM_COPY=maybe: must be off, on or always; using the default always",
+              "a warning");
 }
 
 static void test_table(void)

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Files outside the directory that jobs get, and absolute paths into it (pvm-files(7))."""
+import os
+import signal
+
+import pytest
+
+import fakessh
+import pvmtest
+from computers import Hosts
+from desk import Desk
+from run_lines import table
+
+pytestmark = pytest.mark.seconds(10)
+
+QUIET = ""
+# (line, output, status, part of the messages). Each begins in an empty directory that only this
+# computer has. $UP is the directory above it, and `lent` lists what north has there. North has
+# another home than the user, and south allows no user namespaces.
+LINES = [
+    ("""echo a >../a; echo b >'../b c'; RUN wc -c ::: $UP/a "$UP/b c" ../a | sed s,$UP,UP,
+        echo $UP/a | RUN cat; RUN "cat $UP/a ../'b c' {}" ::: ../a; lent""",
+     "2 UP/a\n2 UP/b c\n2 ../a\na\na\nb\na\n", 0, QUIET),
+    ("echo a >../a; SOUTH cat ::: $UP/a ../a; lent south", "a\na\n", 0, QUIET),
+    ("echo a >../a.txt; echo b >../b.txt; RUN 'cat ../*.txt; : {}' ::: 1", "a\nb\n", 0, QUIET),
+    ("""echo a >../a; cd; echo b >b; RUN cat ::: $UP/a ~/b; RUN 'cat ~/b; : {}' ::: 1
+        rm b; lent""", "a\nb\nb\n", 0, QUIET),
+    # The host's own file is used as it is, and secrets and other names are never sent.
+    ("""echo a >../a; there; cp ../a ~/north$UP; ls -i ~/north$UP >before
+        RUN cat ::: $UP/a; ls -i ~/north$UP | cmp - before""", "a\n", 0, QUIET),
+    ("""echo a | tee ../.env ../own >../unnamed
+        RUN --per-host own --per-host .env 'test -e {} || echo none' ::: $UP/.env $UP/own
+        RUN --per-host '*' "echo >$UP/unnamed || echo none; : {}" ::: 1 2>/dev/null""",
+     "none\nnone\nnone\n", 0, QUIET),
+    # Read-only data, under each spelling.
+    ("""mkdir -p ../d/e; echo a >../d/e/f; : >../d/.env; name=${UP#~/}
+        script s 'find $1 -type f | wc -l; cat $1/e/f; test -w $1/e/f && echo writable; :'
+        RUN --read-only ../d ./s ::: ../d; RUN --read-only $UP/d ./s $UP/d ::: 1
+        script t "./s ~/$name/d"; SOUTH --read-only $UP/d ./t ::: 1
+        lent; ls ~/south/home | grep -c $name""", "1\na\n" * 3 + "0\n", 1, QUIET),
+    ("RUN --read-only .. true ::: 1", "", 255, "hold this directory or your home"),
+    # Another version, or a place in which the user cannot write.
+    ("""mkdir ../d; echo new >../d/f; there d; echo older | tee ~/north$UP/d/{f,g} >/dev/null
+        RUN --read-only $UP/d "cat $UP/d/*; : {}" ::: 1; cat ~/north$UP/d/f
+        RUN --read-only $UP/d/f cat $UP/d/f ::: /dev/null""", "new\nolder\nnew\n", 0, QUIET),
+    ("""echo new >../f; mkdir -p ~/south$UP; echo older >~/south$UP/f
+        SOUTH --read-only $UP/f cat $UP/f ::: /dev/null""", "", 255, "remove that file there"),
+    ("""mkdir ../d; echo a >../a; echo b >../d/b; there; chmod a-w ~/north$UP
+        RUN cat $UP/a ::: $UP/d/b; RUN cat ::: $UP/d/b $UP/a; chmod u+w ~/north$UP; lent""",
+     "a\nb\nb\na\n", 0, QUIET),
+    ("""echo a >../a; echo b >../b; RUN --detach --name a 'cat {} >{#}' ::: $UP/a >/dev/null
+        pvm runs a wait >/dev/null; pvm runs a add ../b >/dev/null; pvm runs a wait >/dev/null
+        pvm runs a remove >/dev/null; cat 1 2; lent""", "a\nb\n", 0, None),
+    # The directory itself, by its absolute path.
+    ("""echo a >in; RUN cp $PWD/in {} ::: $PWD/1; echo $PWD/2 | RUN cp in; cat 1 2
+        RUN 'echo {} | grep -c ^$(pwd -P)' ::: $PWD/in; lent""", "a\na\n1\n", 0, QUIET),
+    ("truncate -s 3G big; echo a >in; echo $PWD/in | RUN cp {} {}.out; cat in.out", "a\n", 0,
+     QUIET),
+]
+PRELUDE = """script() { printf '#!/bin/sh\\n%s\\n' "$2" >"$1"; chmod +x "$1"; }
+UP=$PWD; mkdir p; cd p; there() { mkdir -p ~/north$UP/$1; }
+lent() { for _ in {1..3000}; do [ -z "$(ls ~/${1-north}$UP 2>/dev/null)" ] && return; sleep .02
+    done; ls ~/${1-north}$UP; }
+"""
+RUN = "pvm run -kj1 --only-hosts -S north"
+
+
+@pytest.fixture(scope="module")
+def common_desk(build):
+    if not fakessh.has_namespaces():
+        pytest.skip("no user namespaces")
+    with Desk(build) as desk:
+        hosts = Hosts(desk)
+        hosts.make("north")
+        hosts.make("south").as_root("echo 1 >/proc/sys/user/max_user_namespaces")  # for the login
+        desk.start().sh("pvm add north south")
+        yield desk
+        desk.sh("pvm halt")
+
+
+@table("line, out, status, err", LINES)
+def test_line(corner, line, out, status, err):
+    if os.geteuid() == 0 and ("chmod a-w" in line or "writable" in line):
+        pytest.skip("root may write any file")
+    line = line.replace("RUN", RUN).replace("SOUTH", RUN.replace("north", "south"))
+    corner.sh(PRELUDE + line, out, status, err)
+
+
+def start_reader(desk, name, path):
+    """Returns a run on north whose job has begun, and reads |path| once release() is called."""
+    gate = desk.home / "north" / name
+    run = desk.begin(f"{RUN} --per-host '{gate}*' ': >{gate}.on; "
+                     f"until [ -e {gate}.go ]; do sleep .02; done; cat {{}}' ::: {path}")
+    pvmtest.wait_until(lambda: gate.with_suffix(".on").exists(), "the job runs")
+    return run
+
+
+def release(desk, name):
+    (desk.home / "north" / f"{name}.go").touch()
+
+
+def make_input(desk):
+    """Returns a file outside the directory, and where north gets it."""
+    path = desk.write(f"{desk.folder}.data/in", "a\n")
+    return path, fakessh.own_view(desk.home, "north", path.relative_to(desk.home))
+
+
+def test_a_lent_file_stays_until_the_last_run_that_needs_it_has_ended(corner):
+    path, lent = make_input(corner)
+    first, second = (start_reader(corner, name, path) for name in ("first", "second"))
+    for name, run in ("first", first), ("second", second):
+        assert lent.exists()
+        release(corner, name)
+        corner.end(run, "a\n", err="")
+    pvmtest.wait_until(lambda: not lent.parent.exists(), "the file and its directory go")
+
+
+def test_a_lent_file_goes_when_its_run_is_killed(corner):
+    path, lent = make_input(corner)
+    run = start_reader(corner, "killed", path)
+    assert lent.exists()
+    run.send_signal(signal.SIGKILL)
+    run.communicate()
+    pvmtest.wait_until(lambda: not lent.parent.exists(), "the file and its directory go")
