@@ -2,6 +2,7 @@
 /* The host chooses by index, so it gets nothing that was not offered. */
 #include "run/files/outside_files.h"
 
+#include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
 #include "os/ssh_keys.h"
@@ -91,6 +92,17 @@ static bool is_of_copy(const struct outside_source *source, const char *name, co
     return !source->root && read_only_is_left_out(strbuf_text(source->folders), rest + 1);
 }
 
+/* A pattern such as *.key is meant for the files of other directories too. */
+static bool is_ignored(const struct outside_source *source, const char *path)
+{
+    struct strbuf patterns = {};
+    const bool matches = ignore_read(&patterns, strbuf_text(source->folders)) ||
+                         ignore_reason(&patterns, path, program_last_name(path), false) ==
+                             IGNORE_BY_PATTERN;
+    strbuf_fini(&patterns);
+    return matches;
+}
+
 static bool is_hers(const struct outside_source *source, const char *path,
                     const struct stat *status)
 {
@@ -99,7 +111,7 @@ static bool is_hers(const struct outside_source *source, const char *path,
     const char *in_home = path_below(path, source->home);
     const bool is_hosts = in_home ? ownership_in_home(in_home, false) == HOME_HOSTS
                                   : ownership_is_systems(path, status);
-    const bool is_own = !is_hosts && !ignore_is_secret(path, false) &&
+    const bool is_own = !is_hosts && !ignore_is_secret(path, false) && !is_ignored(source, path) &&
                         ownership_find_environment(&known, path, top) == ENVIRONMENT_NONE;
     map_fini(&known);
     return is_own;

@@ -46,7 +46,8 @@ enum fact_flag {
     FACT_IN_OWN_PROJECT = 8, /* the host's own version of her directory has it */
     FACT_IS_DATED = 16,      /* |time_us| is since 1970 */
     FACT_IS_OF_PROGRAM = 32, /* every host would have this gap */
-    FACT_IS_APART = 64       /* the packages are those of an environment that is not in PATH */
+    FACT_IS_APART = 64,      /* the packages are those of an environment that is not in PATH */
+    FACT_IS_BESIDE_PROGRAM = 128 /* that runs from the host's cache */
 };
 
 /* Its strings are borrowed. */

@@ -199,6 +199,8 @@ static enum fault judge_miss(struct trial *trial)
         return FAULT_MISSING_VENV;
     if (!is_hers(trial->judge, fact->path, &trial->status))
         return FAULT_NONE;
+    if (fact->flags & FACT_IS_BESIDE_PROGRAM)
+        return FAULT_MISSING_BESIDE_PROGRAM;
     return ignore_is_secret(fact->path, is_directory) ? FAULT_MISSING_SECRET : FAULT_MISSING;
 }
 

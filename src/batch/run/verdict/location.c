@@ -8,6 +8,9 @@
 #include "os/ignore.h"
 #include "run/options/per_host.h"
 #include "run/util/outward_links.h"
+#include "run/util/tree.h"
+
+#include <unistd.h>
 
 extern char **environ;
 
@@ -93,8 +96,7 @@ static enum region region_outside(const struct surroundings *around, const char 
     const struct brief *brief = around->brief;
     const char *in_home = path_below(path, strbuf_text(&brief->home));
     const char *in_venv = path_below(path, strbuf_text(&brief->venv));
-    if (location_is_among(around->scene->shared, name) ||
-        location_is_among(around->scene->supplied, name) || is_of_pvm(name))
+    if (location_is_among(around->scene->shared, name) || is_of_pvm(name))
         return REGION_OWN;
     if (brief_has_in_project(brief, path) || (in_venv && str_has_prefix(in_venv, "bin/")))
         return REGION_OUTSIDE;
@@ -136,6 +138,32 @@ static enum region locate(const struct surroundings *around, const char *name, b
     else
         str_copy(path, PATH_BYTES, name);
     return region_outside(around, name, path, is_directory);
+}
+
+/* An entry of the cache has the program in its bin, which stands for her directory of that. */
+bool location_is_beside_program(const struct surroundings *around, const char *name,
+                                char path[PATH_BYTES])
+{
+    static const char entries[] = "/" PROGRAM_CACHE "/";
+    const char *entry = strstr(name, entries);
+    const char *rest = entry ? strchr(entry + strlen(entries), '/') : nullptr;
+    if (!rest || !around->scene->programs)
+        return false;
+    WORDS_EACH(program, around->scene->programs) {
+        const char *last = program_last_name(program);
+        char directory[PATH_BYTES], way[PATH_BYTES];
+        path_format(path, "%.*s/bin/%s", (int)(rest - name), name, last);
+        if (*program != '/' || !program_is_copy(path) || access(path, F_OK) < 0)
+            continue;
+        path_format(directory, "%.*s", (int)(last - program - 1), program);
+        if (str_has_prefix(rest, "/bin/"))
+            str_copy(way, sizeof(way), rest + strlen("/bin/"));
+        else
+            path_format(way, "..%s", rest);
+        return !strstr(name, IGNORE_PYTHON_CACHE) &&
+               !is_waived(around->brief, path_reached(directory, way, path));
+    }
+    return false;
 }
 
 enum region location_find(const struct surroundings *around, const char *name, bool is_directory,

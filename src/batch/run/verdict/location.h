@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tells where a path on this host lies, and which path of the user's it stands for. No I/O. */
+/* Tells where a path on this host lies, and which path of the user's it stands for. */
 #ifndef RUN_VERDICT_LOCATION_H
 #define RUN_VERDICT_LOCATION_H
 
@@ -35,6 +35,9 @@ const char *surroundings_variable(const struct surroundings *around, const char 
 /* Writes her |path| for the |name| of a record's entry. */
 enum region location_find(const struct surroundings *around, const char *name, bool is_directory,
                           char path[PATH_BYTES]);
+/* True if |name| lies beside one of her programs that runs from the cache. Writes her |path|. */
+bool location_is_beside_program(const struct surroundings *around, const char *name,
+                                char path[PATH_BYTES]);
 /* True if a path or wildcard of the word list, which may be nullptr, is |path| or lies above it. */
 bool location_is_among(const struct strbuf *paths, const char *path);
 

@@ -56,6 +56,7 @@ struct use {
     const struct open_entry *entry;
     unsigned flags;
     enum region region;
+    bool is_beside_program; /* in the cache */
     char name[PATH_BYTES]; /* as in the record; for a listing that of the directory */
     char here[PATH_BYTES], there[PATH_BYTES]; /* absolute, on this host and on her computer */
 };
@@ -93,7 +94,8 @@ static struct fact fact_of(const struct hearing *hearing, const struct use *use,
                           hearing->around.scene->kind == SCENE_BARE);
     return (struct fact){.kind = kind,
                          .flags = (use->region == REGION_INSIDE ? FACT_IS_INSIDE : 0) |
-                                  (is_bare ? FACT_IS_BARE : 0),
+                                  (is_bare ? FACT_IS_BARE : 0) |
+                                  (use->is_beside_program ? FACT_IS_BESIDE_PROGRAM : 0),
                          .path = use->there,
                          .time_us = hearing->now_us - MIN_OF(time_us, hearing->now_us)};
 }
@@ -253,6 +255,15 @@ static void tell_change(struct hearing *hearing, const struct use *use)
 
 /* ---- the record ---- */
 
+static const char *root_of(const struct scene *scene, const char *name)
+{
+    if (scene->shown)
+        WORDS_EACH(path, scene->shown)
+            if (path_below(name, path))
+                return scene->shadow;
+    return "";
+}
+
 static void describe(const struct hearing *hearing, const struct open_entry *entry, struct use *use)
 {
     const char *name = open_entry_name(hearing->record, entry);
@@ -262,11 +273,16 @@ static void describe(const struct hearing *hearing, const struct open_entry *ent
     use->flags = entry->flags;
     path_format(use->name, "%.*s", (int)(is_listing ? MAX_OF(length - 2, 1) : length), name);
     if (*name == '/')
-        str_copy(use->here, sizeof(use->here), use->name);
+        path_format(use->here, "%s%s", root_of(hearing->around.scene, use->name), use->name);
     else
         path_format(use->here, "%s/%s", hearing->record->directory, use->name);
     use->region = location_find(&hearing->around, use->name,
                                 is_listing || use->flags & OPEN_WAS_DIRECTORY, use->there);
+    use->is_beside_program = use->region == REGION_OWN && !is_listing &&
+                             !(use->flags & OPEN_EXISTED) &&
+                             location_is_beside_program(&hearing->around, use->name, use->there);
+    if (use->is_beside_program)
+        use->region = REGION_OUTSIDE;
 }
 
 /* Another job that uses a path outside in the same way, and finds the same file, tells nothing. */

@@ -23,8 +23,11 @@ struct scene {
     const char *own_project; /* the host's own version of her directory, or nullptr */
     /* Word lists of absolute paths; may be nullptr. Nothing at or below them is judged. */
     const struct strbuf *shared;    /* proved to be hers, such as a shared home */
-    const struct strbuf *supplied;  /* sent for the run, as by --read-only */
     const struct strbuf *returned;  /* the same for writes: they come back, as by --return */
+    /* Word lists too. The programs see the directory |shadow| at the paths |shown|
+     * (run/files/outside_places.h). Her |programs| may run from this host's cache. */
+    const struct strbuf *shown, *programs;
+    const char *shadow;
     bool returns_neighbours;        /* files written to ../NAME come back */
     const char *const *environment; /* of the programs; nullptr = this process's */
     const char *command;            /* may be nullptr; it is searched for Python's imports */

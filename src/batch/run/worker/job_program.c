@@ -193,19 +193,6 @@ static void warn_of_move(const struct request *request, const char *name)
     warn_once(request->program, path_format(warning, "%s" LOADER_MOVED_WARNING, name));
 }
 
-/* For a program of the copied folder that the command names by another than a relative path. */
-static void warn_of_name(const struct request *request)
-{
-    char name[PATH_BYTES], text[2 * PATH_BYTES];
-    if (!*request->described.kind || !request->place->copy.scratch ||
-        !way_out_name_in_copy(request->place, request->described.files->name, name))
-        return;
-    str_format(text, sizeof(text),
-               "%s runs from PVM's cache; if it looks for files beside itself, write %s",
-               request->described.files->name, name);
-    warn_once(request->program, text);
-}
-
 /* Makes the jobs find the cache's program of the answer under |name|. Returns the path by which
  * they start it, or "" for that name.
  *
@@ -249,18 +236,6 @@ static void find_own(const struct workplace *place, const char *name, char own[P
     if ((strchr(name, '/') ? spawn_find_any(name, "", own, PATH_BYTES)
                            : workplace_find(place, "", name, own)) < 0)
         *own = '\0';
-}
-
-/* A script often looks for files beside itself, or writes its results there. */
-static void warn_of_cache(const struct request *request, const char *path)
-{
-    char text[2 * PATH_BYTES];
-    str_format(text, sizeof(text),
-               "it lacks your script, which runs as %s; `pvm clean` removes what the "
-               "script writes beside itself",
-               path);
-    if (!*request->described.kind && !request->place->setup.uses_scratch)
-        warn_once(request->program, text);
 }
 
 /* Only the job's shell knows the value of an assignment, so the description cannot follow it. */
@@ -334,8 +309,8 @@ static int provide_file(struct request *request, const char *own, const char *co
         hold_copy(provision, answer->path);
     else
         words_add(&place->kept_paths, answer->path);
-    if (program_is_copy(answer->path) && !*own)
-        warn_of_cache(request, answer->path);
+    if (!words_have(&place->programs, request->described.files->name))
+        words_add(&place->programs, request->described.files->name);
     text_cut(&provision->path, 0);
     text_cut(&provision->folders, 0);
     text_addf(&provision->folders, "%s", answer->libraries);
@@ -375,9 +350,7 @@ static void use_as_first_word(struct request *request)
         export_copy(request->program, path);
     if (is_copy && keeps_name)
         path = put_program(request, name, false);
-    else if (is_copy)
-        warn_of_name(request);
-    else if (is_shell || keeps_name)
+    else if (!is_copy && (is_shell || keeps_name))
         path = "";
     if (!is_shell)
         str_copy(place->program, PATH_BYTES, *path ? path : name);
@@ -475,8 +448,6 @@ static void provide_code(struct request *request, const struct named_code *code)
     }
     if (!program_is_copy(answer->path))
         return;
-    if (!keeps_name)
-        warn_of_name(request);
     const char *path = keeps_name ? put_program(request, code->name, code->use == CODE_RUN_LATER)
                                   : answer->path;
     rename_word(request, is_binary || !keeps_name ? path : "");

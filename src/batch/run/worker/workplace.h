@@ -51,6 +51,7 @@ struct workplace {
     struct folder_copy copy;
     struct outside_places outside;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
+    struct strbuf programs;   /* word list: the user's paths of those that the daemon provides */
     bool awaits_check;        /* files of the copy may still come */
     char here[PATH_BYTES];        /* the worker's working directory */
     char program[PATH_BYTES];     /* that every job executes; "" = each job names its own */
