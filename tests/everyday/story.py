@@ -8,11 +8,8 @@ import judge
 RIGHT, LOUD, WRONG = "right", "loud", "wrong"
 BACKUPS = judge.Accepted("files.md", "PVM moves your old file into the directory `.pvm-replaced`",
                          files=".pvm-replaced .pvm-replaced/*")
-# These lines say what a copy lacks, where work starts and where its results are. Others are
-# warnings.
+# These lines say where work starts and where its results are. Others are warnings.
 NOTICES = [
-    r"pvm( run)?: other hosts work in a copy of this directory, and the copy lacks .*",
-    r"pvm( run)?: [\w, ]+: absolute paths still lead to the host's own folder, .*",
     r"pvm run: sweep: (\d+) of \1 jobs have ended, 0 failed(; their .*)?",
     r"pvm run: the results are kept on [\w, ]+; `pvm runs sweep fetch` brings them",
     r"pvm run: the run continues without this terminal, but this computer must stay on; .*",

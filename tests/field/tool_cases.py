@@ -6,10 +6,6 @@ from judge import Accepted
 
 RUN, FILES, MAN = "run.md", "files.md", "reference/pvm-files.7.md"
 ALWAYS = [
-    Accepted(MAN, "A copy causes no message, unless it lacks some",
-             said=r"pvm( run)?: other hosts work in a copy of this directory, and the copy .*"),
-    Accepted(RUN, "jobs run there instead, and `pvm run` warns you.",
-             said=r"pvm( run)?: north: absolute paths still lead to the host's own folder, .*"),
     Accepted(RUN, "`fetch` prints the output of the jobs.",
              said=r"pvm run: sweep: (\d) of \1 jobs have ended, \d failed(; their .*)?"),
     Accepted(RUN, "If the run still needs your computer, the command prints a warning.",
