@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Large folders: the mirror on a host, and the partial copy without --copy-folder.
+"""Large folders: the mirror on a host, and the bare copy without --copy-folder.
 system/hosts/test_mirror_link.py counts the bytes on a link."""
 import contextlib
 import ctypes
@@ -71,30 +71,29 @@ def stalled(vm, north):
 
 # ---- without the option ----
 
-def test_a_large_folder_goes_without_its_largest_entries(vm):
+def test_a_job_that_needs_more_of_a_large_directory_names_the_option(vm):
     vm.sh("mkdir 'my data' out; truncate -s 3G 'my data/raw'; echo 7 >settings")
-    job = "'cat settings >out/a; ls; find . -name {} -printf %s' ::: raw"
-    for _ in range(pvmtest.size(1, 2)):
-        line, = vm.sh(f"{RUN} {job}", "out\nsettings\n").err.splitlines()
-    assert "lacks my data" in line and "Results are wrong if" in line and vm.read("out/a") == "7\n"
-    advice = re.search(r"write `pvm run (.*) \.\.\.`", line)[1]
+    vm.write("job", "#!/bin/sh\ncat settings >out/a; wc -c <'my data/raw'\n")
+    said = vm.sh(f"{RUN} ./job ::: 1", "", status=255).err
+    assert not (vm.folder / "out/a").exists()
+    advice = re.search(r"send your directory with (--[\w-]+)", said)[1]
     size = pvmtest.size(1, 201) << 20
     os.truncate(vm.folder / "my data/raw", size)
-    vm.sh(f"{RUN} {advice} {job}", f"my data\nout\nsettings\n{size}")
+    vm.sh(f"{RUN} {advice} ./job ::: 1; cat out/a", f"{size}\n7\n")
 
 
-@pytest.mark.parametrize("job, status", [
-    ("'cat {} | wc -l' ::: \"ann's data/a\"", 255),
-    *[pytest.param(*row, marks=full) for row in [
-        ("'cat {} | wc -l' ::: in/a", 255), ("'cat ./part{} | wc -c' ::: 9", 1),
-        ("'cat $PWD/part{} | wc -c' ::: 9", 1), ("'cat */{} | wc -l' ::: b", 1),
-        ("$'cat \\\\\\n\\tpart{} | wc -c' ::: 9", 1),
-        ("--detach --name a 'cat {} | wc -c' ::: part9 && pvm runs a wait; s=$?;"
-         "pvm runs a remove --force; exit $s", 255)]]])
-def test_no_job_succeeds_without_a_large_entry_that_it_names(vm, job, status):
+@pytest.mark.parametrize("job", [
+    "'cat {} | wc -l' ::: \"ann's data/a\"",
+    *[pytest.param(job, marks=full) for job in ["'cat {} | wc -l' ::: in/a",
+                                                "'cat $PWD/in/{} | wc -l' ::: a"]]])
+def test_a_job_gets_what_it_names_of_a_large_directory(vm, job):
     vm.sh("d=ann\\'s\\ data; mkdir \"$d\" in; echo | tee \"$d\"/{a,b}; ln -s \"../$d/a\" in;"
-          'truncate -s 3G "$d/raw" part{1..9}')
-    vm.sh(f"{RUN} {job}", status=status, err="but the copy of this large folder lacks")
+          'truncate -s 3G "$d/raw"')
+    vm.sh(f"{RUN} {job}", "1\n", err="")
+
+
+def test_no_job_succeeds_without_a_file_that_is_too_large(vm):
+    vm.sh(f"truncate -s 3G raw; {RUN} 'cat {{}} | wc -c' ::: raw", "", 255, "was not sent")
 
 
 @full
@@ -108,15 +107,6 @@ def test_jobs_may_write_into_a_large_entry(vm):
 def test_a_program_in_a_large_entry_still_runs(vm, job):
     vm.write("build/job", "#!/bin/sh\necho $1\n")
     vm.sh(f"truncate -s 3G build/raw; {RUN} {job} ::: 7", "7\n")
-
-
-@full
-def test_a_detached_run_names_them_too(vm):
-    vm.sh("truncate -s 3G many; echo 7 >settings")
-    said = vm.sh(f"{DETACH} ls ::: .").err
-    assert "lacks many" in said and "Results are wrong if" in said
-    assert "\nsettings\n" in "\n" + vm.sh("pvm runs a add . >&2; pvm runs a follow").out
-    vm.sh("pvm runs a remove --force")
 
 
 def make_small(host):
@@ -293,20 +283,6 @@ def test_a_detached_run_keeps_large_files_out_of_its_journal(vm, north):
     vm.sh("pvm runs a add y >&2 && pvm runs a wait >&2 && cat x y", first + second)
     assert int(vm.sh(f"du -sk {north.home}/.local/state").out.split()[0]) < 1000
     vm.sh("pvm runs a remove")
-
-
-@full
-def test_a_detached_run_sends_a_large_folder_only_when_a_host_lacks_it(vm, hosts, north):
-    north.write("project/raw", "")
-    hosts.make("south").write("go", "")
-    said = vm.sh(f"truncate -s 201M raw; {DETACH} 'until [ -e ~/go ]; do sleep 0.1; done;"
-                 "wc -c <raw >{}' ::: x y").err
-    assert "own folder" in said and "sending" not in said
-    assert int(north.sh("du -sm ~").out.split()[0]) < 10
-    vm.sh("pvm add south")
-    pvmtest.wait_until((vm.folder / "y").exists, "south has run a job")
-    assert vm.read("y") == f"{201 << 20}\n"
-    vm.sh("pvm runs a remove --force")
 
 
 @full

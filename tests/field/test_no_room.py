@@ -6,9 +6,8 @@ from test_mirror import RUN, make_small
 
 
 @pytest.mark.parametrize("way", ["", pytest.param("--detach --name a", marks=pytest.mark.full)])
-def test_the_copy_is_partial(vm, hosts, way):
+def test_jobs_get_what_the_command_names(vm, hosts, way):
     make_small(hosts.make("north"))
     end = " && pvm runs a wait && pvm runs a fetch && pvm runs a remove --force" * bool(way)
-    said = vm.sh(f"truncate -s 201M raw; : >code; {RUN} {way} 'echo * >{{}}' ::: out{end}").err
-    assert "lacks raw, because there is no room" in said and "Results are wrong if" in said
-    assert vm.read("out") == "code\n"
+    vm.sh(f"truncate -s 201M raw; echo 7 >code; {RUN} {way} 'cat code >{{}}' ::: out{end}")
+    assert vm.read("out") == "7\n"

@@ -94,21 +94,21 @@ def test_options_name_files_by_the_users_path(vm):
           err="jobs would not find ../data")
 
 
-@pytest.mark.parametrize("start", [f"{RUN} ./job ::: 1 2 3", pytest.param(
-    f"pvm {THERE} -np 1 ./job 1", marks=pytest.mark.full)])
-def test_hidden_entries_and_results_around_the_folder_are_named_once(vm, start):
-    for name in "factor", "data/raw/big", ".venv/pyvenv.cfg", ".git/HEAD", "../out/deep/old":
-        write(own(vm, "project/" + name), "")
-    vm.write("data/small", "")
-    vm.write("job", "#!/bin/sh\necho >../out/deep/$1; mkdir -p ../new ../.cache")
-    said = vm.sh(start).err
-    assert re.findall("hides .*, with (.*); to read", said) == [".venv/, data/raw/"]
-    assert [said.count(f"{vm.home}/{name}") for name in ("out/deep/", "new", ".cache")] == [1, 1, 0]
+@pytest.mark.parametrize("start, status", [(f"{RUN} ./job ::: 1", 1), pytest.param(
+    f"pvm {THERE} -np 1 ./job 1", 1, marks=pytest.mark.full)])
+def test_a_result_beside_the_directory_stays_there_and_fails(vm, start, status):
+    write(own(vm, "out/old"), "")
+    vm.write("../out/old", "")
+    vm.write("job", "#!/bin/sh\necho 7 >../out/$1")
+    vm.sh(start, status=status, err="out/1 on north, where it stays")
 
 
 def test_a_hidden_venv_is_not_taken_for_present(vm):
     write(own(vm, "project/.venv/bin/python3"), "#!/bin/sh")
-    vm.sh(f"VIRTUAL_ENV=$PWD/.venv {RUN} python3 -c ::: 1", status=255, err="outside the folder")
+    vm.write(".venv/pyvenv.cfg", "")
+    vm.write(".venv/bin/python3", "#!/bin/sh")
+    vm.sh(f"VIRTUAL_ENV=$PWD/.venv PATH=$PWD/.venv/bin:$PATH {RUN} 'python3 -c {{}}' ::: 1",
+          status=255, err="your active venv")
 
 
 def test_a_host_that_forbids_it_is_refused_and_check_tells(vm, hosts, north):

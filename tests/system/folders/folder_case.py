@@ -31,18 +31,13 @@ class Setting(types.SimpleNamespace):
     hosts = ()  # those, and perhaps HERE
     keys = ()
     way = "attached"  # or "detached", or "after"
-    has_copy = False  # --copy
     way_out = None  # how a path leads out of a copy
     hazard = None  # as folder_drawing.py lists them
     turn = None  # as folder_turns.py lists them
     open_names = ()  # a process here holds these files open
 
     def gets_copy(self, host):
-        state = self.states.get(host)
-        return state == "lacks" or (state in OWN and self.has_copy)
-
-    def uses_own(self, host):
-        return self.states.get(host) in OWN and not self.has_copy
+        return self.states.get(host) in ("lacks", *OWN)
 
     def works_in_place(self, host):
         return host == HERE or self.states.get(host) == "shares"

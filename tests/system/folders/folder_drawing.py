@@ -176,9 +176,7 @@ class Case(Setting):
         is_plain = self.hazard in (None, "lost")
         self.way_out = draw.choice(WAYS_OUT) if is_plain and draw.random() < 0.3 else None
         self.draw_program()
-        has_own = any(state in OWN for state in self.states.values())
-        needs_copy = self.way == "after" or self.layout or not is_plain
-        self.has_copy = bool(draw.random() < 0.15 or (has_own and needs_copy))
+        self.has_copy = draw.random() < 0.15
         self.is_python = draw.random() < 0.15 or self.way_out == "venv"
         self.base = draw.choice(list(BASES))
         self.script = draw.choice(["", "bin/"]) + ("job.py" if self.is_python else "job.sh")

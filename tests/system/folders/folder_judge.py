@@ -19,7 +19,7 @@ OWN_FILES = r"\.pvm-made|\.pvm-record|used|replaced-by-failures"
 OWN_MARK = re.escape(REPLACED) + rf"/(\.gitignore|[^/]+/({OWN_FILES}))"
 AUTHOR = r"(?:job \d+|a task)"
 NO_ROOM = r"cannot write .*: No space left on device"
-LEADS_OUT = r"its jobs would run in a copy of this folder, and .* leads out of the copy"
+LACKS_VENV = r"job \d+ looked for .*your active venv"
 
 
 class Wrong(AssertionError):
@@ -38,13 +38,6 @@ def is_announced(said, host=None, files=None):
     lines = [line for line in re.split(r"\n|\. ", said) if not re.search(other_news, line)]
     return any((host is None or has(line, host)) and
                (files is None or any(has(line, name) for name in files)) for line in lines)
-
-
-def stale_names(ours, theirs):
-    """A folder gets a slash, or else a name such as `in` would be found in any message. Files that
-    only the host has are announced all together."""
-    return [name + "/" * (FOLDER in (ours[name], theirs.get(name))) if name in ours
-            else "only the host has" for name in differences(ours, theirs) if not is_kept(name)]
 
 
 def is_kept(name):
@@ -71,11 +64,8 @@ def brief(entry):
 
 
 class Trial:
-    """|owns| has, for each host that uses its own folder, the names that differed there before the
-    run, and the tree afterwards."""
-
-    def __init__(self, case, before, wanted, got, owns):
-        self.case, self.before, self.wanted, self.got, self.owns = case, before, wanted, got, owns
+    def __init__(self, case, before, wanted, got):
+        self.case, self.before, self.wanted, self.got = case, before, wanted, got
         self.changes = differences(before, wanted.tree)
         self.places, self.written = {}, set()  # of the last attempts
         for what, key, host in got.events:
@@ -142,7 +132,7 @@ def check_new_contents(trial):
     if lost := [name for name in names if trial.wanted.tree.get(name, FOLDER) != FOLDER and
                 not trial.has(name, trial.wanted.tree[name])]:
         raise Wrong("a job's file is lost", *lost[:6])
-    keys = trial.written - trial.keys_where(trial.case.uses_own)
+    keys = trial.written
     for name in COMMON, TABLE:
         lines = {line for line in lines_of(trial.wanted.tree, name) if key_of(line) in keys}
         if lost := lines - set(trial.lines(name)):
@@ -175,10 +165,8 @@ def find_refusal(case, host):
     """Returns the cause for which |host| may get no jobs, and its message; or None."""
     if case.hazard == "full host" and host == TMPFS_HOST:
         return "a host has no room", NO_ROOM
-    if case.way_out == "venv" and (case.gets_copy(host) or case.states.get(host) == "empty"):
-        return "a host lacks the venv", "it lacks your venv"
-    if case.way_out in ("argument", "program", "inputs", "parent") and case.gets_copy(host):
-        return "a path leads out by " + case.way_out, LEADS_OUT
+    if case.way_out == "venv" and case.gets_copy(host):
+        return "a host lacks the venv", LACKS_VENV
     return None
 
 
@@ -200,18 +188,14 @@ def check_hosts(trial):
     for _, _, host in trial.events("sees"):
         if case.gets_copy(host):
             raise Wrong("a job that should run in a copy sees what is left out", host)
-    for host in set(trial.places.values()):
-        if not (case.works_in_place(host) or case.gets_copy(host) or
-                is_announced(trial.got.said, host)):
-            raise Wrong("a host that uses other files than the user's is not named", host)
 
 
 # ---- a run that has done all its jobs ----
 
-def judge_one_name(trial, name, stayed):
+def judge_one_name(trial, name):
     """Jobs that append to one file do so in any order, or each leaves a numbered copy."""
     def lines(tree, each):
-        return sorted(line for line in lines_of(tree, each) if key_of(line) not in stayed)
+        return sorted(lines_of(tree, each))
 
     names = [each for each in trial.versions[name] if not is_kept(each)]
     if all(lines(trial.got.tree, each) == lines(trial.wanted.tree, each)
@@ -224,26 +208,6 @@ def judge_one_name(trial, name, stayed):
         if set(lines_of(trial.got.tree, each)) - visible and each not in trial.got.said:
             raise Wrong("lines of a common file are put away in silence", each)
     return {"announced: several jobs write one name"}
-
-
-def judge_own_job(trial, key, host):
-    """A job that ran in a host's own folder."""
-    wanted, got, (stale, tree) = trial.wanted, trial.got, trial.owns[host]
-    outcomes = set()
-    if [line for line in got.out if key_of(line) == key] != [
-            line for line in wanted.out if key_of(line) == key]:
-        if not is_announced(got.said, host, stale):
-            raise Wrong("a host's own files give another output in silence", host, stale)
-        outcomes.add("announced: a host's own files differ")
-    names = [name for name in differences(wanted.tree, got.tree) if key_of(name) == key]
-    if names:
-        if not is_announced(got.said, host, ["results stay there"]):
-            raise Wrong("results stay on a host in silence", host, names)
-        if any(tree.get(name) != wanted.tree.get(name) for name in names) and not is_announced(
-                got.said, host, stale):
-            raise Wrong("results are neither here nor on their host", host, names)
-        outcomes.add("announced: results stay on a host")
-    return outcomes
 
 
 def leave_open_files(trial, tree):
@@ -308,28 +272,22 @@ def judge_hazard(trial):
 
 def judge_whole_run(trial):
     wanted, got = trial.wanted, trial.got
-    stayed = trial.keys_where(trial.case.uses_own)
-    if [line for line in got.out if key_of(line) not in stayed] != [
-            line for line in wanted.out if key_of(line) not in stayed]:
+    if got.out != wanted.out:
         raise Wrong("another output")
     if not set(trial.case.keys) <= set(trial.places):
         raise Wrong("jobs have not run")
     tree = dict(wanted.tree)
     outcomes = leave_open_files(trial, tree) | leave_venvs(trial, tree) | judge_hazard(trial)
-    is_all_away = stayed == set(trial.places)
 
     def is_excused(name):
-        return is_kept(name) or origin_of(name) in (COMMON, TABLE) or key_of(name) in stayed or (
-            is_all_away and got.tree.get(name) == trial.before.get(name))
+        return is_kept(name) or origin_of(name) in (COMMON, TABLE)
 
     if names := [name for name in differences(tree, got.tree) if not is_excused(name)]:
         raise Wrong("other files", *(f"{name}: {brief(got.tree.get(name))}, not "
                                      f"{brief(tree.get(name))}" for name in names[:6]))
     check_removals(trial)
     for name in COMMON, TABLE:
-        outcomes |= judge_one_name(trial, name, stayed)
-    for key in stayed:
-        outcomes |= judge_own_job(trial, key, trial.places[key])
+        outcomes |= judge_one_name(trial, name)
     return outcomes
 
 
@@ -338,18 +296,6 @@ def judge_whole_run(trial):
 def check_part_of_output(trial):
     if collections.Counter(trial.got.out) - collections.Counter(trial.wanted.out):
         raise Wrong("another output")
-
-
-def judge_failed_jobs(trial):
-    """A job may fail in a host's own folder, if that differs. The status counts these jobs."""
-    failed = dict(re.findall(r"job (\d+) failed on (\w+) \(exit status \d+\)", trial.got.said))
-    if len(failed) != trial.got.status:
-        raise Wrong("an unexpected failure", f"{len(failed)} jobs are named as failed")
-    for number, host in failed.items():
-        if host not in trial.owns or not is_announced(trial.got.said, host, trial.owns[host][0]):
-            raise Wrong("a job fails where success is promised", host)
-        trial.places["k" + number] = host  # it may have failed before its first line
-    return {"failed: a host's own files differ"} if failed else set()
 
 
 def judge_refusal(trial):
@@ -383,9 +329,9 @@ def judge_cancel(trial):
     return {"failed: cancelled" + ", with jobs in a copy" * bool(ended)}
 
 
-def judge(case, before, wanted, got, owns):
+def judge(case, before, wanted, got):
     """Returns the kinds of loud outcome, or raises Wrong."""
-    trial = Trial(case, before, wanted, got, owns)
+    trial = Trial(case, before, wanted, got)
     # An attached run has no other place for the results that the user's disk cannot take.
     has_no_room = case.hazard == "full here" and case.way == "attached" and got.status == 255
     check_old_contents(trial)
@@ -401,4 +347,6 @@ def judge(case, before, wanted, got, owns):
         return judge_cancel(trial)
     if got.status == 255:
         return judge_refusal(trial)
-    return judge_failed_jobs(trial) | judge_whole_run(trial)
+    if got.status != 0:
+        raise Wrong("an unexpected failure")
+    return judge_whole_run(trial)

@@ -33,7 +33,7 @@ class TaskCase(Case):
     def __init__(self, way, *arguments):
         self.task_way = way
         super().__init__(*arguments)
-        self.has_copy, self.log = True, ""
+        self.log = ""
 
     def draw_hosts(self, states):
         self.way, self.hazard = self.task_way, HAZARDS[self.seed % len(HAZARDS)]
@@ -104,7 +104,7 @@ def judge_pieces(trial):
 
 def judge(site, case, before, wanted, got):
     """Returns the kinds of loud outcome, or raises Wrong. All copies lie below |site|."""
-    trial = rules.Trial(case, before, wanted, got, {})
+    trial = rules.Trial(case, before, wanted, got)
     rules.check_old_contents(trial)
     written = set(trial.written)
     if case.turn == "restart" and trial.events("struck") and COMMON in trial.changes:

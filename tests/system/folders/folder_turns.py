@@ -56,7 +56,7 @@ class Turning:
 class RunTurn(Turning, Case):
     def __init__(self, *arguments):
         super().__init__(*arguments)
-        self.has_copy, self.run_count = True, 1
+        self.run_count = 1
 
     def draw_program(self):
         self.way_out = None

@@ -30,7 +30,7 @@ import folder_turns as turns
 import pvmtest
 from desk import Desk
 from folder_drawing import LONG_AGO, STATES, Case, compile_programs
-from folder_judge import Wrong, judge, stale_names
+from folder_judge import Wrong, judge
 from folder_case import HERE, HOSTS, OWN, TMPFS_HOST, Event, Result, read_tree, write_tree
 
 pytestmark = [pytest.mark.seconds(15), pytest.mark.generic]
@@ -207,18 +207,16 @@ def play_run(site, alone, case, folder, own_folders, number):
     write_tree(folder, case.builds(number), LONG_AGO + number)
     before = read_tree(folder)
     wanted = run_oracle(alone, case, before, number)
-    stale = {host: stale_names(before, read_tree(own))
-             for host, own in own_folders.items() if case.uses_own(host)}
-    for host in stale.keys() & case.below_home if case.way_out else []:
-        stale[host].append(str(folder))  # the host has nothing at that path
+    owns = {host: read_tree(own) for host, own in own_folders.items()}
     got = site.run_with_hazard(case, folder, number)
     print(before[case.script].content, "before: " + " ".join(sorted(before)),
           "after: " + " ".join(sorted(got.tree)), f"run {number}: {case.line()}",
           f"status {got.status}", "events: " + ", ".join(map(" ".join, got.events)),
           f"wanted {wanted.out}", f"output {got.out}", got.said[:3000], sep="\n")
-    owns = {host: (names, read_tree(own_folders[host])) for host, names in stale.items()}
+    if changed := [host for host, tree in owns.items() if read_tree(own_folders[host]) != tree]:
+        raise Wrong("a host's own folder has changed", *changed)
     kinds = list((tasks.judge(site.tmp, case, before, wanted, got) if case.way in tasks.WAYS
-                  else judge(case, before, wanted, got, owns)) or ["equal"])
+                  else judge(case, before, wanted, got)) or ["equal"])
     if any(case.gets_copy(host) for what, _, host in got.events if what == "begins"):
         kinds += ["(runs with jobs in a copy)"] + ["(those with a program)"] * bool(case.layout)
     if any(what in ("struck", "cleaned") for what, _, _ in got.events):

@@ -14,7 +14,7 @@ REMOVED = f"pvm run: jobs have removed 1 file; it is in {KEPT}removed\n"
 SPLIT = "pvm run: job 1 wrote all.log on north, but ..., so it is stored as all.log.job1\n"
 NO_HOST = "pvm run: no host can run the jobs\n"
 NO_ROOM = "cannot write out/k1: No space left on device\n"
-LEADS_OUT = "its jobs would run in a copy of this folder, and .. leads out of the copy\n"
+NO_VENV = "job 1 looked for .venv/bin/python3 on north, whose copy leaves out your active venv\n"
 BEFORE = {"thesis": "one", "state/k1": "old", "state/k2": "old", "todo/k1": "work",
           "all.log": "head\n"}
 WANTED = {"thesis": "one", "state/k1": "new", "state/k2": "new", "out/k1": "1", "out/k2": "2",
@@ -36,7 +36,7 @@ class Run:
     def __init__(self):
         self.setting = dict(states={"north": "lacks"}, hosts=["north", HERE], keys=["k1", "k2"])
         self.status, self.out, self.said = 0, ["k1 v2", "k2 v2"], REMOVED + SPLIT
-        self.events, self.wanted, self.owns = ran("k1", "north") + ran("k2", HERE), WANTED, {}
+        self.events, self.wanted = ran("k1", "north") + ran("k2", HERE), WANTED
         self.files = {**WANTED, "all.log": "head\nk2\n", "all.log.job1": "head\nk1\n",
                       KEPT + "changed/state/k1": "old", KEPT + "removed/todo/k1": "work",
                       ".pvm-replaced/.gitignore": "*\n"}
@@ -51,12 +51,12 @@ class Run:
     def judge(self):
         wanted = lib.Result(0, ["k1 v2", "k2 v2"], "", tree_of(self.wanted), [])
         got = lib.Result(self.status, self.out, self.said, tree_of(self.files), self.events)
-        return rules.judge(lib.Setting(**self.setting), tree_of(BEFORE), wanted, got, self.owns)
+        return rules.judge(lib.Setting(**self.setting), tree_of(BEFORE), wanted, got)
 
 
 PLAIN = Run()
-REFUSED = PLAIN.but(setting=dict(hosts=["north"], way_out="parent"), only=BEFORE, status=255,
-                    out=[], events=[], said="north gets no jobs: " + LEADS_OUT + NO_HOST)
+REFUSED = PLAIN.but(setting=dict(hosts=["north"], way_out="venv"), only=BEFORE, status=255,
+                    out=[], events=[], said="north gets no jobs: " + NO_VENV + NO_HOST)
 FULL_HOST = REFUSED.but(setting=dict(way_out=None, hazard="full host"),
                         said="north gets no jobs: " + NO_ROOM + NO_HOST)
 FULL_HERE = REFUSED.but(setting=dict(way_out=None, hazard="full here"), said=NO_ROOM,
@@ -84,16 +84,10 @@ OPEN = PLAIN.but(
     "job 1 removed todo/k1 on north, but it stays: it is open\n")
 VENV = PLAIN.but(wanted={**WANTED, "k1.env/pyvenv.cfg": "home"},
                  said=PLAIN.said + "north: job 1 has made k1.env, which stays on that host\n")
-OWN_FOLDER = "north: jobs run in the host's own folder, and results stay there (thesis differs)\n"
-OWN_FAILS = PLAIN.but(
-    {"state/k2": "new", "out/k2": "2", "all.log": "head\nk2\n"}, dict(states={"north": "stale"}),
-    BEFORE, status=1, out=["k2 v2"], owns={"north": (["thesis"], {})},
-    said=OWN_FOLDER + "job 1 failed on north (exit status 1): ./job.sh k1\n")
 
 RIGHT = {"a plain run": PLAIN, "a refusal": REFUSED, "a full host": FULL_HOST, "no log": NO_LOG,
          "a full disk here": FULL_HERE, "a later fetch": FETCHED, "little room": TIGHT,
-         "a cleaner": CLEANED, "a cancel": CANCELLED, "open files": OPEN, "a venv": VENV,
-         "a failure in a stale folder": OWN_FAILS}
+         "a cleaner": CLEANED, "a cancel": CANCELLED, "open files": OPEN, "a venv": VENV}
 PLANTED = {
     "a lost result": (PLAIN.but({"out/k1": None}), "a job's file is lost"),
     "a lost result of this computer": (PLAIN.but({"out/k2": None}), "other files"),
@@ -123,7 +117,7 @@ PLANTED = {
     "an unexpected error": (PLAIN.but(status=255, said=PLAIN.said + "oops"), "unexpected failure"),
     "a failed job in a copy": (
         PLAIN.but(status=1, said=PLAIN.said + "job 1 failed on north (exit status 1)"),
-        "success is promised"),
+        "unexpected failure"),
     "a refusal without cause": (REFUSED.but(setting=dict(way_out=None)), "a cause that it has not"),
     "a refusal for another cause": (REFUSED.but(said=FULL_HOST.said), "a cause that it has not"),
     "a refusal although a host is left": (
@@ -140,9 +134,7 @@ PLANTED = {
         OPEN.but(events=OPEN.events + [Event("gone", "state/k1", HERE)]), "taken from its name"),
     "an open file stays in silence": (OPEN.but(said=SPLIT), "not announced"),
     "a venv comes back": (VENV.but({"k1.env/pyvenv.cfg": "home"}), "other files"),
-    "a venv stays in silence": (VENV.but(said=PLAIN.said), "in silence"),
-    "a failure in a true copy": (OWN_FAILS.but(owns={"north": ([], {})}), "success is promised"),
-    "a failure that loses another job's file": (OWN_FAILS.but({"out/k2": None}), "other files")}
+    "a venv stays in silence": (VENV.but(said=PLAIN.said), "in silence")}
 FAILURES = [name for name, run in RIGHT.items() if run.status]
 
 

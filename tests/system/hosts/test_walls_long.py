@@ -167,8 +167,7 @@ def test_pvm_run_takes_a_chain_of_gateways_or_an_ipv6_address(make_site, login, 
         site.run(name, "ip", "addr", "add", address + "/64", "dev", "eth0", "nodad")
     site.configure("Host fd00::16\n    HostKeyAlias north")
     outcome = site.pvm("run", "--no-local", "-S", login, "hostname", ":::", "-s")
-    assert re.fullmatch(r"pvm run: \S+: jobs run in the host's own folder.*\n", outcome.err)
-    assert outcome.out == host + "\n"
+    assert (outcome.out, outcome.err) == (host + "\n", "")
 
 
 def test_status_and_why_name_two_hosts_that_would_need_two_relays(make_site):

@@ -94,8 +94,9 @@ LINES = [
         RUN --detach --name a ./s ::: 3 >/dev/null 2>&1; pvm runs a wait >/dev/null 2>&1
         pvm runs a remove >/dev/null 2>&1; cat 1 2 3; ls $THERE""", "old\nnew\nnew\nnew\nf\n", 0,
      QUIET),
-    ("mkdir -p $THERE; script s 'echo $1'; RUN --workdir . ./s ::: 1", "1\n", 0,
-     "it lacks your script, which runs as "),
+    ("mkdir -p $THERE; script s 'echo $1'; RUN --workdir . ./s ::: 1", "1\n", 0, QUIET),
+    ("""mkdir ../bin; echo k=1 >../bin/k; script ../bin/s 'cat "${0%/*}"/k; :'
+        PATH=$(dirname $PWD)/bin:$PATH RUN s ::: 1""", "", 255, "bin/k beside a program that runs"),
     ("""mkdir -p $THERE bin; echo new >f; echo old >$THERE/f; show() { cat f; }; export -f show
         script bin/tool 'echo old'; cp -r bin $THERE; script bin/tool 'echo new'
         PATH=$PWD/bin:$PATH
@@ -105,17 +106,12 @@ LINES = [
     # Another build of a program.
     ("""mkdir -p ../bin $THERE/../bin; PATH=$(dirname $PWD)/bin:$PATH; script ../bin/tool 'echo new'
         script $THERE/../bin/tool 'echo old'; RUN tool ::: 1""", "new\n", 0, QUIET),
-    # Paths that lead out of the copy.
-    ("script s 'mkdir -p ~/'${PWD#~/}; RUN ./s ::: 1", "", 1, "outside the copy, so files stay"),
+    # Paths that lead out of the copy; test_outside_files.py has more.
     ("""mkdir -p env/bin; : >env/pyvenv.cfg; ln -s $(command -v python3) env/bin/python
         RUN env/bin/python ::: 1""", "", 255, "A venv is never copied"),
-    ("RUN mkdir -p $PWD/out ::: 1", "", 255, "/out leads out of the copy"),
-    ("RUN touch ::: $PWD/a", "", 255, "/a leads out of the copy"),
-    ("echo 1 >../in; RUN 'cat {} || :' ::: ../in", "", 255, "../in leads out of the copy"),
     ("""mkdir sub; echo 1 >in; script ../up 'cat in'
         RUN 'cd sub && cat ../in; cd ..; ../up {}' ::: 1""", "1\n1\n", 0, QUIET),
     ("OUT=$PWD/out RUN 'mkdir $OUT; echo {} >$OUT/a' ::: 1; cat out/a", "1\n", 0, QUIET),
-    ("VIRTUAL_ENV=$PWD/env RUN python3 -c pass ::: 1", "", 255, "no jobs: it lacks your venv"),
     # Options that name files.
     ("echo a >f; : >g; RUN --bf f 'echo {} >>f; echo $(cat f; ls)' ::: 1 2", "a 1 f\na 2 f\n", 0,
      "as f.job2"),

@@ -13,7 +13,6 @@ from run_lines import table
 pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
 
 HOSTS = ["north", "south", "east"]
-OWN = "south: jobs run in the host's own folder"
 EDIT = """edit() { sleep .02; for f; do t=$(stat -c %y $f)
         printf X | dd of=$f conv=notrunc status=none; touch -d "$t" $f; done; }; export -f edit;"""
 # (line, output, status, part of the messages); each begins in an empty folder that only north has.
@@ -33,15 +32,15 @@ LINES = [
         RUN f ::: 1
         RUN --env B,DISPLAY f ::: 1; RUN --no-env --env f f ::: 1
         mkdir .parallel; echo A >.parallel/ignored_vars; RUN --env _ f ::: 1""",
-     "1 host .\n1 2 :7.\nhost .\nhost .\n", 0, OWN),
+     "1 host .\n1 2 :7.\nhost .\nhost .\n", 0, ""),
     ("""cd; mkdir -p .parallel; echo LANGUAGE >.parallel/ignored_vars
-        LANGUAGE=fr RUN --env _ printenv ::: LANGUAGE""", "fr\n", 0, OWN),
+        LANGUAGE=fr RUN --env _ printenv ::: LANGUAGE""", "fr\n", 0, ""),
     ("""cd; ssh south 'echo "export A=rc; echo Welcome" >.bashrc'; export A=mine
         RUN 'echo $A;:' ::: 1; RUN bash -c ::: 'echo $A'; ssh south rm .bashrc >/dev/null""",
-     "mine\nmine\n", 0, OWN),
+     "mine\nmine\n", 0, ""),
     ("echo echo new >s; RUN --copy --bf s sh s ::: 1", "new\n", 0, ""),
-    ("mkdir r; ln -s r l; cd l; ssh south mkdir -p $PWD; RUN pwd ::: -P | grep -c /l$",
-     "1\n", 0, OWN),
+    ("mkdir r; ln -s r l; cd l; ssh south mkdir -p $PWD; RUN --wd . pwd ::: -P | grep -c /l$",
+     "1\n", 0, ""),
     ("pvm run -k --tag --nonall -S ada@south 'echo $PARALLEL_SSHLOGIN `hostname`'",
      "ada@south\tada@south south\n", 0, ""),
     # Sent files under other names, and edits that keep size and time.

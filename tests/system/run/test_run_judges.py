@@ -9,7 +9,6 @@ from planting import CRASH, accepts, planted
 from test_drawn import Judge, Result
 from test_run_faults import Sweep
 
-OWN_FOLDER = "pvm run: south: jobs run in the host's own folder of this name\n"
 WARNING = "pvm run: the program gets > as an argument\n"
 
 
@@ -29,7 +28,7 @@ def is_accepted(line, theirs, ours, said):
 
 
 @planted(lost_file={"files": {}}, stale={"files": {"a": "0"}}, repeated_line={"out": "1\n1\n"},
-         lost_line_on_a_host={"out": "", "said": OWN_FOLDER}, lost_message={"err": []},
+         lost_message={"err": []},
          crash={"status": CRASH}, crash_after_a_warning={"status": CRASH, "said": WARNING},
          crash_where_gnu_refuses={"status": CRASH, "theirs": 255, "options": [["--pipe", "--bar"]]},
          ordinary_line_that_gnu_refuses={"status": 0, "theirs": 255, "out": ""},
