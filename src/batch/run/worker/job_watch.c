@@ -148,11 +148,12 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
     const struct workplace *place = job->place;
     const struct setup *setup = &place->setup;
     char own_project[PATH_BYTES];
-    struct strbuf returned = {}, shared = {}, command = {};
+    struct strbuf returned = {}, shared = {}, shown = {}, command = {};
     const bool has_own = place->has_folder && setup->uses_scratch && !setup->sees_folder &&
                          folder_find(&place->folders, own_project);
     list_returned(job, &returned);
     template_command(&setup->template, job->collection->job, &command);
+    outside_places_list_mounts(&place->outside, job->collection->job->number, &shown);
     if (setup->shares_home && getenv("HOME"))
         words_add(&shared, getenv("HOME"));
     if (setup->sees_folder && folder_find(&place->folders, own_project))
@@ -162,6 +163,9 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
                                 .own_project = has_own ? own_project : nullptr,
                                 .shared = &shared,
                                 .returned = &returned,
+                                .shown = &shown,
+                                .programs = &place->programs,
+                                .shadow = place->outside.shadow,
                                 .returns_neighbours = setup->uses_scratch &&
                                                       setup->returns_new_files &&
                                                       !place->mounts_folder,
@@ -170,6 +174,7 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
     witness_testify(job->watcher->witness, &scene, record, has_ended, evidence);
     strbuf_fini(&returned);
     strbuf_fini(&shared);
+    strbuf_fini(&shown);
     strbuf_fini(&command);
 }
 
