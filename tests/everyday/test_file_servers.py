@@ -40,4 +40,5 @@ def test_a_host_with_the_same_server_works_in_the_directory(vm, hosts, line):
     write_job(vm)
     north.at_login(f"cd {vm.folder}")
     north.as_root(f"mount --no-canonicalize --bind . {north.home}/project")
-    vm.sh(f"PVM_MOBILE=0; export PVM_MOBILE; {line}", "itself 100\n")
+    vm.sh(line, "itself 100\n")
+    assert not list(vm.folder.glob(".pvm-run.*"))

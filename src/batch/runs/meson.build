@@ -2,6 +2,7 @@
 if have_os
   runs_sources = files(
     'journal/drop.c', 'journal/index.c', 'journal/known_runs.c', 'journal/outcome.c',
+    'journal/lasting_proofs.c',
     'journal/registry.c', 'journal/request.c', 'journal/spec.c', 'journal/stage.c',
     'journal/remarks.c', 'journal/store.c',
     'clean/backups.c', 'clean/ended_runs.c', 'clean/leftovers.c', 'clean/sweep.c',

@@ -20,6 +20,7 @@ import time
 from folder_case import (COMMON, FOLDER, HERE, HOSTS, LOG, OWN, TABLE, TMPFS_HOST, Entry,
                          Setting, read_content, write_tree)
 
+OF_WITNESS = '--per-host "$WITNESS"'  # it changes while jobs read it
 STATES = ["lacks"] * 6 + ["shares"] * 2 + list(OWN)
 # These two go round with the seed, so that each row of seeds has its share of them.
 DEAR_WAYS = {1: "detached", 6: "after", 12: "detached"}  # among 20 seeds
@@ -185,7 +186,7 @@ class Case(Setting):
         self.run_count = draw.choice([1, 1, 2])
         # A loss must cut no other job short.
         slots = {"lost": "1", "redirect": "1", "tight host": "4"}.get(self.hazard)
-        self.options = ["-j", slots or draw.choice("112"), *["--copy"] * self.has_copy,
+        self.options = ["-j", slots or draw.choice("112"), *["--copy"] * self.has_copy, OF_WITNESS,
                         *["-k"] * (self.hazard != "redirect")]
         self.log = draw.choice(["", "", f"--log {LOG} "])
         self.command = self.draw_command()

@@ -27,8 +27,9 @@ LINES = [
      None),
     # Each job finds the folder as it was, whatever the last job of its slot has done.
     ("""mkdir -p d/e; echo a >d/e/f; echo b >g
-        RUN 'cat [g] [d]/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' 'rm -r d' 'mv d x' \\
-          'rm -r d; mkdir -p d/e' 'echo >>d/e/f' 'mkdir n; ln g n; echo >>n/g' 'rm g; mkdir g' : |
+        RUN --per-host '*' 'cat [g] [d]/e/f; ls -R | wc -l; eval {}; false' ::: 'echo >>g' \\
+          'rm -r d' 'mv d x' 'rm -r d; mkdir -p d/e' 'echo >>d/e/f' 'mkdir n; ln g n; echo >>n/g' \\
+          'rm g; mkdir g' : |
           paste -s | sed 's/b.a.9.//g; s/b.a.9/same/'; cat g x/e/f""", "same\nb\n\na\n", 0,
      "8 failed"),
     ("""mkdir -p todo/x old; echo 1 >todo/x/1; echo 2 >two; echo 3 >k; echo 4 >old/4
@@ -113,8 +114,8 @@ LINES = [
         RUN 'cd sub && cat ../in; cd ..; ../up {}' ::: 1""", "1\n1\n", 0, QUIET),
     ("OUT=$PWD/out RUN 'mkdir $OUT; echo {} >$OUT/a' ::: 1; cat out/a", "1\n", 0, QUIET),
     # Options that name files.
-    ("echo a >f; : >g; RUN --bf f 'echo {} >>f; echo $(cat f; ls)' ::: 1 2", "a 1 f\na 2 f\n", 0,
-     "as f.job2"),
+    ("echo a >f; RUN --bf f 'echo {} >f; echo $(cat f; ls)' ::: 1 2", "1 f\n2 f\n", 0, "as f.job2"),
+    ("echo a >f; : >g; RUN --bf f ls ::: .", "", 255, "whose g was not sent"),
     ("truncate -s 17M f; RUN --bf f 'echo {} >>f' ::: 1", "", 1, "Permission denied"),
     # Detached.
     ("""echo 1 >in; mkdir out; script sim 'cat in >out/$1; rm -f gone'; : >gone

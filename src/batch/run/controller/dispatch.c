@@ -593,7 +593,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         break;
     case RECORD_HELLO:
         if (hello_read(record->body, &remote->site.hello) &&
-            !remote_asks_for_proof(remote, &dispatch->workers, dispatch->plan))
+            !remote_asks_for_proof(remote, dispatch->plan))
             take_hello(dispatch, remote);
         break;
     case RECORD_STANDBY: remote_take_standby(remote, record); break;

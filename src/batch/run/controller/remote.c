@@ -59,24 +59,14 @@ size_t remotes_count_hosts(const struct map *remotes)
     return count;
 }
 
-/* The controller of a detached run may have moved to a host with other files at the user's paths.
- * It has hers if a worker beside it has proved that. */
-static bool can_prove(const struct map *remotes, const struct plan *plan,
-                      bool (*shares)(const struct plan *plan, const struct site *site))
+/* The controller of a detached run may have moved to a host with other files at her paths. */
+static bool is_with_user(const struct plan *plan)
 {
     const struct locator *locator = plan->options->locator;
-    if (!locator || str_equal(locator->holders[0], locator->origin))
-        return true;
-    const uint64_t computer = computer_identity();
-    MAP_EACH(const struct remote, other, remotes)
-        if (other->site.hello.computer == computer && !other->owes_proof &&
-            shares(plan, &other->site))
-            return true;
-    return computer == plan->computer;
+    return !locator || str_equal(locator->holders[0], locator->origin);
 }
 
-bool remote_asks_for_proof(struct remote *remote, const struct map *remotes,
-                           const struct plan *plan)
+bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
 {
     struct proof *of_folder = &remote->proofs[0], *of_home = &remote->proofs[1];
     struct strbuf ways = {0};
@@ -87,12 +77,12 @@ bool remote_asks_for_proof(struct remote *remote, const struct map *remotes,
         return false;
     of_folder->folder = plan->folders.text;
     of_home->folder = plan_home(plan);
-    if (doubts & DOUBTS_FOLDER && can_prove(remotes, plan, plan_sees_folder))
+    if (doubts & DOUBTS_FOLDER && is_with_user(plan))
         folder_proof_make(of_folder->folder, of_folder->way);
-    if (doubts & DOUBTS_HOME && can_prove(remotes, plan, plan_shares_home))
+    if (doubts & DOUBTS_HOME && is_with_user(plan))
         folder_proof_make(of_home->folder, of_home->way);
-    words_add(&ways, of_folder->way);
-    words_add(&ways, of_home->way);
+    words_add(&ways, *of_folder->way ? of_folder->way : plan->folder_proof);
+    words_add(&ways, *of_home->way ? of_home->way : plan->home_proof);
     record_put(&remote->site.sender.batch, RECORD_PROOF, doubts, ways.text, ways.length);
     strbuf_fini(&ways);
     return true;

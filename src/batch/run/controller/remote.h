@@ -49,8 +49,7 @@ struct remote {
 void remote_free(struct remote *remote);
 /* After each hello. Returns true if the worker has to show first that it shares the folder or
  * the home, and will say hello again. */
-bool remote_asks_for_proof(struct remote *remote, const struct map *remotes,
-                           const struct plan *plan);
+bool remote_asks_for_proof(struct remote *remote, const struct plan *plan);
 /* A worker that has declined the folder gets no jobs if another has room for it, and otherwise
  * |needs_bare_copy|. Returns true while that is open. Hosts may come until the run |is_settled|. */
 bool remote_awaits_others(struct remote *remote, const struct map *remotes, const struct plan *plan,

@@ -29,6 +29,8 @@ struct plan {
     const struct options *options;
     uint64_t computer, folder; /* identities here */
     char folder_mark[FOLDER_MARK_BYTES], home_mark[FOLDER_MARK_BYTES];
+    /* Of a detached run, or "": runs/journal/lasting_proofs.h. */
+    char folder_proof[FOLDER_PROOF_BYTES], home_proof[FOLDER_PROOF_BYTES];
     uint64_t run;          /* as in struct setup */
     struct strbuf folders; /* body of RECORD_PROBE */
     struct strbuf program; /* that each host must have; empty if that is not known */

@@ -114,8 +114,10 @@ static void remove_folder(const char *path, const char *name)
 
 void registry_remove(const struct locator *locator)
 {
-    char path[PATH_BYTES], name[FOLDER_BYTES];
+    char path[PATH_BYTES], name[FOLDER_BYTES], proof[PATH_BYTES] = "";
     struct place place;
+    if (readlink(registry_path(locator, REGISTRY_PROOF, "", path), proof, sizeof(proof) - 1) > 0)
+        unlink(proof);
     for (size_t next = 0; places_next(PLACE_STATE, &next, &place);)
         if (place_has(&place, REGISTRY_RUNS, path))
             remove_folder(folder_in(&place, locator, path), folder_of(locator, name));

@@ -63,6 +63,8 @@ void spec_put(struct wr *body, char *const *argv, const struct plan *plan)
     put_text(body, &plan->read_only.names);
     wr_u64(body, plan->basefile_bytes);
     journal_put_string(body, plan->home_mark);
+    journal_put_string(body, plan->folder_proof);
+    journal_put_string(body, plan->home_proof);
     strbuf_fini(&words);
 }
 
@@ -117,6 +119,10 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
     }
     if (rd_left(&in) > 0)
         journal_read_string(&in, plan->home_mark, sizeof(plan->home_mark));
+    if (rd_left(&in) > 0) {
+        journal_read_string(&in, plan->folder_proof, sizeof(plan->folder_proof));
+        journal_read_string(&in, plan->home_proof, sizeof(plan->home_proof));
+    }
     if (rd_ok(&in) && error->length == 0)
         plan_find_apart(plan);
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')

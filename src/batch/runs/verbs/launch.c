@@ -23,6 +23,7 @@
 #include "run/protocol/leader_lock.h"
 #include "run/protocol/machine.h"
 #include "runs/journal/registry.h"
+#include "runs/journal/lasting_proofs.h"
 #include "runs/journal/remarks.h"
 #include "runs/query/query_server.h"
 #include "runs/query/remote_query.h"
@@ -497,7 +498,9 @@ static void write_journal(char *const *argv, const struct plan *plan, struct fee
     if (fetch_prepare(locator, plan->folders.text) < 0) {
         fail_to_write(error, registry_path(locator, "", "", path));
     } else if (store_open(&draft.store, path, STORE_MAKE, error) == STORE_OPEN) {
-        spec_put(&spec, argv, plan);
+        struct plan stored = *plan;
+        lasting_proofs_make(locator, &stored);
+        spec_put(&spec, argv, &stored);
         journal_put_written(&packing.records, JOURNAL_SPEC, locator->id, &spec);
         judging_put_brief(&packing.records, plan);
         wr_bytes(&packing.records, records.at, rd_left(&records));
