@@ -35,8 +35,10 @@ differ() {
     [[ -f $1 && $(command -p cksum <"$1") != "$(command -p cksum <"$2")" ]]
 }
 
-# It is the user's library, has its bytes, or the job has made it.
+# It is the user's library, has its bytes, or the job has made it. A look into the host's own
+# directory would count against the job.
 is_right() {
+    [[ $1 != "$folder"/* || $1 == "$top"/* || $folder -ef $top$folder ]] || return
     wanted=$top$source
     [[ -f $wanted ]] || wanted=$sent/$index
     [[ $1 -ef $wanted || ($1 == "$top"/* && $1 -nt $0) ]] ||
