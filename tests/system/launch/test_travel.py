@@ -299,8 +299,9 @@ def test_a_run_keeps_its_build_when_the_program_is_compiled_again(user):
     folder = user.place("script", "first")
     user.put(None, folder + "/next", "script", "second")
     child = user.start_in(
-        folder, "pvm run -S : -j1 './prog; touch $PVM_TMP/ran; until test -e $PVM_TMP/replace; "
-                "do sleep 0.01; done; cp next/prog new; mv new prog; : {}' ::: $(seq 9)")
+        folder, "pvm run -S : -j1 --per-host prog './prog; touch $PVM_TMP/ran; "
+                "until test -e $PVM_TMP/replace; do sleep 0.01; done; "
+                "cp next/prog new; mv new prog; : {}' ::: $(seq 9)")
     user.wait_for("ran")
     for host in "", *HOSTS:
         (user.tmp / host / "replace").touch()

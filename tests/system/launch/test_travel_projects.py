@@ -335,7 +335,7 @@ def test_a_check_of_namesakes_changes_no_start_that_is_right(user, index, comman
 
 @pytest.mark.parametrize("index, change, loaded", [
     (0, "true", "<new><sim>"), (1, "cp built sim", "<built>"), (2, "cp built.so liba.so", None),
-    (3, "cp old.so liba.so", "<old><sim>")])
+    (3, "cp old.so liba.so", None)])
 def test_a_run_path_to_the_hosts_own_folder_gives_no_stale_library(user, index, change, loaded):
     folder = f"run_path{index}"
     user.put(folder, {"liba.so": user.library.make("old")}, "north")

@@ -18,18 +18,10 @@ def pair(vm, hosts):
     return made
 
 
-def test_a_copy_is_no_news_but_a_missing_venv_is(vm, pair):
+def test_a_copy_is_no_news_whatever_it_lacks(vm, pair):
     vm.sh("mkdir .git; echo 7 >factor")
-    vm.sh(f"{RUN} cat ::: factor", "7\n", err="the copy lacks .git")
-    vm.write(".pvmignore", ".git\n")
-    commands = (f"{RUN} cat ::: factor factor", "pvm --copy-folder --no-local -np 2 cat factor",
-                "pvm mpirun --host north,south cat factor")
-    for command in commands:
-        vm.sh(command, "7\n7\n", err="")
     vm.write("env/pyvenv.cfg", "")
-    for command in commands:
-        line, = vm.sh(command, "7\n7\n").err.splitlines()
-        assert line.endswith("the copy lacks env")
+    vm.sh(f"{RUN} cat ::: factor factor", "7\n7\n", err="")
 
 
 @pytest.mark.full

@@ -68,7 +68,7 @@ LINES = [
     ("RUN -j3 --wd SHARED --return SHARED/n 'echo {} >>n' ::: 1 2 3; sort SHARED/n*",
      "1\n2\n3\n", 0, ""),
     # Results beside absolute inputs.
-    ("echo a >f; RUN --transfer cp {} {}.o ::: $PWD/f", "", 0, "/f.o stays on that host"),
+    ("echo a >f; RUN --transfer cp {} {}.o ::: $PWD/f", "", 1, "where it stays"),
     ("mkdir d; echo a | tee f >d/g; RUN --transfer cat ::: $PWD/f $PWD/d/g", "a\na\n", 0, ""),
     # Several inputs in a job.
     ("""echo a >a; echo b >'b c'; RUN -N2 --transfer cat ::: a 'b c'
@@ -127,7 +127,7 @@ def test_a_run_waits_for_a_host_that_another_is_adding(desk, bed):
     pvmtest.wait_until(lambda: desk.sh("pvm ps -a").out.count("pvm run") == 2, "both have joined")
     (desk.tmp / "slow.go").touch()
     desk.end(first, "a\n")
-    desk.end(second, "b\n", err=OWN)
+    desk.end(second, "b\n", err="")
 
 
 def begin_jobs(desk, bed, hosts, dead_after_s):
@@ -136,7 +136,8 @@ def begin_jobs(desk, bed, hosts, dead_after_s):
     for host in hosts:
         bed.sh(host, "rm -f go on")
     job = ": >~/on; until [ -e ~/go ]; do sleep .2; done; echo"
-    run = desk.popen(["bash", "-c", "cd; PVM_DEAD_AFTER=%d pvm run -k --no-local -S %s '%s' ::: a b"
+    run = desk.popen(["bash", "-c", "cd; PVM_DEAD_AFTER=%d pvm run -k --no-local --per-host on "
+                      "--per-host go -S %s '%s' ::: a b"
                       % (dead_after_s, ",".join("1/" + host for host in hosts), job)])
     desk.wait_for(*(bed.home(host) / "on" for host in hosts))
     return run

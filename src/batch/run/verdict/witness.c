@@ -57,7 +57,7 @@ struct use {
     unsigned flags;
     enum region region;
     bool is_beside_program; /* in the cache */
-    char name[PATH_BYTES]; /* as in the record; for a listing that of the directory */
+    char name[PATH_BYTES];  /* as in the record; for a listing that of the directory */
     char here[PATH_BYTES], there[PATH_BYTES]; /* absolute, on this host and on her computer */
 };
 

@@ -16,7 +16,8 @@
 
 #define JOURNAL_ENDING ".journal"
 #define REGISTRY_RUNS "runs"
-#define REGISTRY_PROOF "proof" /* a link to one that lies elsewhere: runs/journal/lasting_proofs.h */
+#define REGISTRY_PROOF                                                                             \
+    "proof" /* a link to one that lies elsewhere: runs/journal/lasting_proofs.h */
 #define REGISTRY_FIRST_SOURCE "#first" /* the journal before its controller; no host's name */
 
 /* ---- files ---- */
