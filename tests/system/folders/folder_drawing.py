@@ -26,7 +26,7 @@ STATES = ["lacks"] * 6 + ["shares"] * 2 + list(OWN)
 DEAR_WAYS = {1: "detached", 6: "after", 12: "detached"}  # among 20 seeds
 HAZARDS = ["cleaner", "cancel", "open", "redirect", None, "full here", None, "lost", "tight host",
            "full host", "night", "cancel", None, "cleaner", None, None, None, None, None]
-LEFT_OUT = {".git/HEAD": "ref\n", "big.tmp": "ignored\n", ".pvmignore": "big.tmp\n"}
+LEFT_OUT = {".git/HEAD": "ref\n", "big.tmp": "ignored\n", ".pvmignore": "big.tmp\n.git\n"}
 LONG_AGO, DAY_S = 1_600_000_000, 86400
 BALLAST_BYTES, LARGE_BYTES = 1 << 20, 1 << 16  # of a project; of a job's result
 

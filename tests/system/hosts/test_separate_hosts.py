@@ -148,7 +148,7 @@ def test_the_waves_of_the_tutorial_lose_a_host_and_give_the_picture_of_one_task(
 def test_pvm_run_with_a_hostfile_brings_the_file_of_each_job_back(user):
     user.sh("printf 'south\\neast\\n' >hosts")
     user.result_of("pvm", "run", "-H", "hosts", "-j1", "--return", "{}.out", "--shell",
-                   "cat number >{}.out", ":::", "a", "b", "c", in_own_folder=SERVERS)
+                   "--per-host", "number", "cat ~/number >{}.out", ":::", "a", "b", "c")
     assert user.sh("sort -n a.out b.out c.out") == "1\n10\n100\n"
     user.bed.await_empty(*NUMBERS)
 

@@ -36,8 +36,7 @@ LINES = [
         RUN 'eval {}' ::: 'mv todo done' 'gzip two' 'chmod 751 k' 'rm -r old; echo 5 >old'
         find ./* -type f | sort; stat -c %a k; ls""",
      "./done/x/1\n./k\n./old\n./two.gz\n751\ndone\nk\nold\ntwo.gz\n", 0, "removed 3 files"),
-    ("echo 0 >all; RUN 'echo {} >>all' ::: 1 2; cat all all.job2", "0\n1\n0\n2\n", 0,
-     "so it is stored as all.job2"),
+    ("echo 0 >all; RUN 'echo {} >>all' ::: 1 2; cat all*", "0\n1\n2\n", 0, QUIET),
     ("""RUN 'echo a >{}; truncate -s 300M {}; echo b >>{}; truncate -s 600M {}' ::: f
         stat -c %s f; du -m f; head -1 f; dd if=f bs=2 skip=150M count=1 status=none""",
      "629145600\n1\tf\na\nb\n", 0, QUIET),
@@ -56,13 +55,13 @@ LINES = [
      QUIET),
     # A file that the job was not sent is kept, unless it is equal.
     ("""mkdir out; echo out/ >.pvmignore; echo old | tee out/1 out/2 >../up; echo 3 >out/3
-        RUN 'mkdir -p out; echo {} >>out/{}' ::: 1 2 3 2>&1 | grep -o 'being sent'
-        script s 'ls -A; mkdir out; echo 4 | tee out/1 >>../up'; RUN ./s ::: 4; cat out/* ../up
+        RUN 'mkdir -p out; echo {} >out/{}' ::: 1 2 3 2>&1 | grep -o 'being sent'
+        script s 'ls -A; mkdir out; echo 4 | tee out/1 >../up'; RUN ./s ::: 4; cat out/* ../up
         cd .pvm-replaced; grep . out/*; cat .$(dirname $OLDPWD)/up.earlier1""",
      "being sent\n.pvmignore\ns\n4\n2\n3\n4\nout/1.earlier1:old\nout/1.earlier2:1\n"
      "out/2.earlier1:old\nold\n", 0, "without being sent yours"),
     ("""echo a >a; echo old | tee log >named; RUN --transfer --return named 'cat {} >named' ::: a
-        RUN --detach --name a --transfer 'cat {} >>log' ::: a >/dev/null
+        RUN --detach --name a --transfer 'cat {} >log' ::: a >/dev/null
         pvm runs a wait >/dev/null; pvm runs a remove >/dev/null; cat named log .pvm-replaced/*""",
      "a\na\nold\nold\n", 0, "which is now .pvm-replaced/log.earlier1"),
     ("echo 1 >f; RUN 'ln -s $(pwd -P)/f {}' ::: link; cat link", "1\n", 0, QUIET),

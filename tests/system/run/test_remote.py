@@ -40,7 +40,7 @@ LINES = [
      "mine\nmine\n", 0, ""),
     ("echo echo new >s; RUN --copy --bf s sh s ::: 1", "new\n", 0, ""),
     ("mkdir r; ln -s r l; cd l; ssh south mkdir -p $PWD; RUN --wd . pwd ::: -P | grep -c /l$",
-     "1\n", 0, ""),
+     "1\n", 0, None),
     ("pvm run -k --tag --nonall -S ada@south 'echo $PARALLEL_SSHLOGIN `hostname`'",
      "ada@south\tada@south south\n", 0, ""),
     # Sent files under other names, and edits that keep size and time.
@@ -53,14 +53,14 @@ LINES = [
         head -qn1 *""", "X\n1\nX\nX\n", 0, ""),
     ("EDIT echo a >f; RUN --transfer edit ::: $PWD/f; ssh south cat $PWD/f", "X\n", 0, "f stays"),
     # One name for several jobs.
-    ("echo old >all; RUN --return all 'echo {} >>all' ::: a b b; cat all*", "a\nb\nb\n", 0,
-     "written before in this run, so it is stored as all.job3"),
+    ("echo old >all; RUN --return all 'echo {} >>all' ::: a b b; cat all*",
+     "old\na\nb\nb\n", 0, ""),
     ("""pvm run -j1 -S :,south --return all "echo {} >>all; sleep .1" ::: {1..6}; sort all*""",
      "1\n2\n3\n4\n5\n6\n", 0, None),
-    ("echo 1 >n; : >f; RUN --bf f 'echo 1 >>n; :' ::: a b; cat n*", "1\n", 0, "here already"),
+    ("echo 1 >n; : >f; RUN --bf f 'echo 1 >>n; :' ::: a b; cat n*", "1\n1\n1\n", 0, ""),
     ("for n in a 'a b'; do RUN --log l --resume --return o 'echo {} >o' ::: $n; done; cat o*",
      "a\nb\n", 0, "as o.job2"),
-    ("RUN --wd w{} --return o 'echo x >o; : {}' ::: 1 2; cat o*", "x\n", 0, "here already"),
+    ("RUN --wd w{} --return o 'echo x >o; : {}' ::: 1 2; cat o*", "x\n", 0, ""),
     ("RUN -j1 --wd . --return all 'echo {} >>all' ::: {1..70}; ls; wc -l <all", "all\n70\n", 0, ""),
     ("""mkdir d; echo a >d/f; RUN -j1 --tf d --return ./d --return 'd/*' \\
         'echo {} >d/{}; test {} = 2 || echo b >d/f' ::: 1 2; cat d/*""", "1\n2\nb\n", 0, ""),
