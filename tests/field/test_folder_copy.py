@@ -33,7 +33,8 @@ def test_a_named_file_is_as_it_is_when_its_job_starts(vm, north):
         rm gone; echo edited >config; step gone
         echo secret >raw; echo raw >.pvmignore; step raw
     """)
-    done = vm.sh(f"./prepare | {RUN} 'echo $(cat config {{}} {{}}/* 2>/dev/null); : >~/done'")
+    done = vm.sh(f"./prepare | {RUN} --per-host raw "
+                 "'echo $(cat config {} {}/* 2>/dev/null); : >~/done'")
     assert done.out == "old old\nold changed\nold new\nold inside\nedited\nedited\n"
 
 
@@ -70,8 +71,8 @@ def test_add_keeps_the_copy_beside_large_results(vm):
     vm.sh(f"echo 10 >factor; {RUN} --detach --name a 'cat factor >{{}}' ::: 1 && pvm runs a wait")
     vm.sh("truncate -s 3G large; echo 20 >factor; pvm runs a add 2 && pvm runs a wait")
     assert vm.read("2") == "20\n"
-    assert "above the limit" in vm.sh("truncate -s 3G factor; pvm runs a add 3", status=255).err
-    vm.sh("pvm runs a remove")
+    vm.sh("truncate -s 3G factor; pvm runs a add 3 && pvm runs a wait", status=255, err="factor")
+    vm.sh("pvm runs a remove --force")
 
 
 @pytest.mark.full

@@ -142,7 +142,7 @@ def test_names_are_real_inside_and_as_spelled_outside(bench, uses, kind):
     record = bench.run(uses(kind), *f"""
         read:now/a unlink:now symlink:other,now read:now/a read:.//sub/../sub/b read:../up
         read:{top}/data/k read:{top}/alias/sub/c read:out stat:{top}/no/such stat:/usr/nothing
-        read:/etc/passwd read:/proc/self/stat stat:/nothing glob:~/disk/*
+        read:/etc/passwd read:/proc/self/stat stat:/nothing glob:~/disk/* stat:sub/a/ list:sub/b/.
         chdir:sub read:d stat:..""".split())
     assert {name for name in record if "read" in record[name] and "executed" not in record[name]
             } == {"sub/a", "other/a", "sub/b", "sub/c", "sub/d", f"{top}/up", f"{top}/data/k",

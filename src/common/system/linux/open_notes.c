@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <string.h>
 
 static bool is_creating(const struct call *call)
 {
@@ -210,6 +211,13 @@ static void note_miss(struct view *view, const struct call *call)
               call->kind == CALL_REMOVE ? OPEN_REMOVES_NOTHING : OPEN_MISSES);
 }
 
+/* A shell's wildcards try each entry in this way. */
+static bool asks_for_directory(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash && (!slash[1] || strcmp(slash, "/.") == 0);
+}
+
 static void note_failure(struct view *view, const struct call *call, int failure)
 {
     if (failure == ENOENT) {
@@ -217,7 +225,8 @@ static void note_failure(struct view *view, const struct call *call, int failure
         return;
     }
     /* ENOTDIR may also mean that the last name is there, but is no directory. */
-    if (failure == ENOTDIR && !probe(view, 0, call->at, false)) {
+    if (failure == ENOTDIR && !asks_for_directory(call->at.path) &&
+        !probe(view, 0, call->at, false)) {
         note_miss(view, call);
         return;
     }
