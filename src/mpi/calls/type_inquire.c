@@ -83,8 +83,12 @@ int api_status_set_elements(MPI_Status *status, struct datatype *datatype, MPI_C
 {
     if (count < 0)
         return FAIL(MPI_ERR_COUNT, "the count is %lld, and must not be negative", count);
+#ifdef PVM_MPICH /* which counts whole items here */
+    const size_t bytes = (size_t)count * datatype->size;
+#else
+    const size_t bytes = elements_bytes(datatype, (size_t)count);
+#endif
     if (status != MPI_STATUS_IGNORE)
-        status_set_outcome(status, elements_bytes(datatype, (size_t)count),
-                           status_is_cancelled(status));
+        status_set_outcome(status, bytes, status_is_cancelled(status));
     return MPI_SUCCESS;
 }

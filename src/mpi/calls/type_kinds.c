@@ -102,7 +102,14 @@ int api_type_match_size(int typeclass, int size, struct datatype **datatype)
         {MPI_TYPECLASS_INTEGER, DATATYPE_INTEGER16}, {MPI_TYPECLASS_REAL, DATATYPE_REAL4},
         {MPI_TYPECLASS_REAL, DATATYPE_REAL8},        {MPI_TYPECLASS_REAL, DATATYPE_REAL16},
         {MPI_TYPECLASS_COMPLEX, DATATYPE_COMPLEX8},  {MPI_TYPECLASS_COMPLEX, DATATYPE_COMPLEX16},
-        {MPI_TYPECLASS_COMPLEX, DATATYPE_COMPLEX32}};
+        {MPI_TYPECLASS_COMPLEX, DATATYPE_COMPLEX32}, {MPI_TYPECLASS_REAL, DATATYPE_REAL2},
+        {MPI_TYPECLASS_COMPLEX, DATATYPE_COMPLEX4},
+#ifdef MPI_TYPECLASS_LOGICAL
+        {MPI_TYPECLASS_LOGICAL, DATATYPE_LOGICAL1},  {MPI_TYPECLASS_LOGICAL, DATATYPE_LOGICAL2},
+        {MPI_TYPECLASS_LOGICAL, DATATYPE_LOGICAL4},  {MPI_TYPECLASS_LOGICAL, DATATYPE_LOGICAL8},
+        {MPI_TYPECLASS_LOGICAL, DATATYPE_LOGICAL16},
+#endif
+    };
     for (size_t i = 0; i < sizeof(sized) / sizeof(*sized); i++) {
         struct datatype *type = &datatype_predefined[sized[i].type];
         if (sized[i].typeclass == typeclass && type->size == (size_t)size) {

@@ -170,12 +170,12 @@ static bool are_alike(const struct datatype *a, const struct datatype *b)
     return a && b && a->family == b->family && a->numbers == b->numbers && a->size == b->size;
 }
 
-static int check_op(const struct op *op, const struct datatype *type,
+static int check_op(const struct op *op, MPI_Count count, const struct datatype *type,
                     const struct datatype *target_type)
 {
     if (op->invoke)
         return FAIL(MPI_ERR_OP, "a window accepts only the predefined operations");
-    if (only_copies(op) || type->size == 0 || target_type->size == 0)
+    if (only_copies(op) || count == 0 || type->size == 0 || target_type->size == 0)
         return MPI_SUCCESS;
     if (!are_alike(type->alike, target_type->alike))
         return FAIL(MPI_ERR_TYPE, "origin and target must consist of the same predefined datatype");
@@ -196,7 +196,7 @@ static int prepare(struct access *access, const void *items, MPI_Count count, st
     if (op == &op_predefined[OP_NO_OP])
         return MPI_SUCCESS;
     TRY(check_items(items, count, type));
-    TRY(check_op(op, type, target->type));
+    TRY(check_op(op, count, type, target->type));
     access->operands = items;
     access->operand_type = type;
     access->bytes = access->operand_bytes = bytes_of(count, type);

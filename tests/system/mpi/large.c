@@ -61,6 +61,13 @@ static void datatypes(void)
     MPI_Comm_set_errhandler(MPI_COMM_WORLD, MPI_ERRORS_ARE_FATAL);
     MPI_Type_free(&type);
 
+    MPI_Status_set_elements(&status, MPI_2INT, 6);
+    MPI_Get_count(&status, MPI_2INT, &small);
+#ifdef MPICH
+    EXPECT(small == 6);
+#else
+    EXPECT(small == 3);
+#endif
     MPI_Status_set_cancelled(&status, 1);
     MPI_Status_set_elements_x(&status, MPI_INT, HUGE_COUNT);
     MPI_Get_count_c(&status, MPI_SHORT, &size);

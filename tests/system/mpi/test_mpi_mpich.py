@@ -52,7 +52,7 @@ def test_the_constants_are_those_of_mpich(vm):
     entries = re.findall(r"(?m)(?:^| )([A-Z0-9_]+)(?:=| +)(-?\d\w*)", CONSTANTS.read_text())
     numbers = {name if name.startswith("MPIX") else "MPI_" + name: int(value, 0) % 2**32
                for name, value in entries if name not in ("VERSION", "SUBVERSION", "INTEGER16")}
-    newer = {"MPI_REAL2", "MPI_COMPLEX4", "MPIX_BFLOAT16",
+    newer = {"MPI_REAL2", "MPI_COMPLEX4", "MPIX_BFLOAT16", "MPI_TYPECLASS_LOGICAL",
              *(f"MPI_LOGICAL{size}" for size in (1, 2, 4, 8, 16))}
     vm.write("constants.c", "#include <mpi.h>\n#include <stdio.h>\nint main(void) {\n" + "".join(
         f'printf("{name} %u\\n", (unsigned)(long){name});\n'
