@@ -26,6 +26,10 @@ int api_win_shared_query(struct win *win, int rank, MPI_Aint *size, MPI_Aint *un
     *size = (MPI_Aint)part->bytes;
     *unit = part->unit;
     *(void **)baseptr = part->base;
+#ifdef PVM_MPICH /* in which an empty part has no address */
+    if (part->bytes == 0)
+        *(void **)baseptr = nullptr;
+#endif
     return MPI_SUCCESS;
 }
 
