@@ -36,7 +36,7 @@ def fail(vm, line, step=5):
 
 
 def changes(done):
-    return re.findall(r"before a change of (.*); to start anew", done.err)
+    return re.findall(r"before a change of (.*); add --checkpoint-force", done.err)
 
 
 def visible(vm):
@@ -45,33 +45,58 @@ def visible(vm):
 
 # ---- input ----
 
-def test_each_changed_input_is_named_first_and_last_and_the_advice_works(vm):
-    vm.sh("mkdir deep; for name in deck deep/table gone same ../far; do echo 1 >$name; done")
-    job = f"{ONE} a series read ../far"
-    fail(vm, job)
-    vm.sh("cp -p deck ../old; echo 2 | tee deck deep/table new >>../far; touch -r ../old deck; "
-          "rm gone; touch -d 2001-01-01 new; touch same deck~")
-    for done in fail(vm, job, step=8), fail(vm, job, step=8):  # also after a later checkpoint
-        assert [set(names.split(", ")) for names in changes(done)] == [
-            {"deck", "deep/table", "gone", "new", "../far"}] * 2
-    assert vm.read("../far") == "1\n2\n"
-    advice = re.search("`(.*)`", done.err.splitlines()[-1])[1]
-    assert not changes(vm.sh(f"{advice}; {job}", err="starts from the beginning"))
+def reading(script, options=""):
+    return f"{PVM} {options} -np 1 sh -c '{script}; exec ./team_files a series' ../far"
+
+
+def test_a_changed_input_is_refused_and_both_remedies_work(vm):
+    vm.sh("mkdir deep; for name in deck deep/table gone same notes ../far; do echo 1 >$name; done")
+    script = "cat deck deep/* gone same wanted >/dev/null 2>&1"
+    fail(vm, reading(script))
+    vm.sh("echo 2 | tee notes plot >/dev/null; touch same deck~")
+    assert "warning" not in fail(vm, reading(script), step=8).err, "the job has read none of these"
+    vm.sh("cp -p deck ../old; echo 2 | tee deck deep/table deep/new wanted >>../far; "
+          "touch -r ../old deck; rm gone")
+    before = vm.read("series")
+    done = vm.sh(reading(script), status=1)
+    assert set(changes(done)[0].split(", ")) == {"deck", "deep/table", "deep/new", "gone", "wanted",
+                                                 "../far"}
+    assert vm.read("series") == before and "resumes" not in done.err
+    vm.sh("cp -r saved ../saved; cp series ..")
+    vm.sh(reading(script, "--checkpoint-force"), err="resumes from commit")
+    advice = re.search("`(.*)`", done.err)[1]
+    vm.sh(f"cp ../saved/pvm.checkpoint saved; {advice}; {reading(script)}",
+          err="starts from the beginning")
 
 
 @pytest.mark.parametrize("source, is_other", [
     ("seq 30000 |", False), ("seq 30000 | tr 5 6 |", True), ("seq 30001 |", True),
     ("</dev/null", True)])
-def test_other_standard_input_is_named(vm, source, is_other):
+def test_other_standard_input_is_refused(vm, source, is_other):
     fail(vm, f"seq 30000 | {ONE}")
-    assert changes(vm.sh(f"{source} {ONE}")) == ["standard input"] * 2 * is_other
+    done = vm.sh(f"{source} {ONE}", status=int(is_other))
+    assert changes(done) == ["standard input"] * is_other
 
 
-def test_an_edit_during_the_run_is_named(vm):
+@pytest.mark.faults
+def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm):
     vm.sh("echo 1 >deck")
-    job = f"{PVM} -np 1 sh -c '${{FAIL:+sed -i s/1/2/ deck}}; exec ./team_files'"
+    script = ("cat deck; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
+              "until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$; }")
+    job = vm.begin(reading(script))
+    pvmtest.wait_until((vm.home / "failed").exists, "the fault")
+    vm.sh("echo 2 >deck; touch ../edited")
+    vm.end(job, "1\n", status=1, err="before a change of deck")
+
+
+def test_unwatched_tasks_are_taken_to_read_every_old_file(vm):
+    vm.sh("echo 1 >deck")
+    job = f"{PVM} --per-host '*' -np 1 ./team_files"
     fail(vm, job)
-    assert changes(vm.sh(job)) == ["deck (unless the job itself wrote that)"] * 2
+    vm.sh("echo 1 >plot")
+    assert "could not watch whether the job reads plot" in fail(vm, job, step=8).err
+    vm.sh("echo 2 >deck")
+    assert changes(vm.sh(job, status=1)) == ["deck"]
 
 
 def test_outputs_and_logs_are_no_changed_input(vm):
@@ -210,9 +235,10 @@ def test_a_project_of_a_release_goes_on_with_its_outputs_and_inputs(vm, release,
     vm.sh(f"mv team_files ..; cp -r {TESTS}/system/releases/stored/{release}-team/* .; "
           "chmod -R u+w .; touch -d '-2 hours' *; touch -d '-1 hour' saved/*; "
           f"echo 2 >deck; printf '{later}' >>own1")
-    done = vm.sh(f"{PVM} -np 2 ./start", status=int(bool(later)),
-                 err="own0 is cut back to commit 1")
-    assert changes(done) == ["deck"] * 2 and vm.read("own0") == lines()
+    assert changes(vm.sh(f"{PVM} -np 2 ./start", status=1)) == ["deck"]
+    vm.sh(f"{PVM} --checkpoint-force -np 2 ./start", status=int(bool(later)),
+          err="own0 is cut back to commit 1")
+    assert vm.read("own0") == lines()
     assert vm.read("own1") == lines(last=3) + (later and TORN + later) + lines(4)
 
 
@@ -288,7 +314,8 @@ def test_fortran(vm):
     vm.sh(f"gfortran walk.f90 -o walk -I{vm.build.source}/include -L{lib} -Wl,-rpath,{lib} "
           "-lfpvm3 -lgpvm3 -Wl,--no-as-needed -lpvm3; printf 5 >deck")
     fail(vm, job)
-    assert changes(vm.sh(f"echo 0 >>deck; {job}")) == ["deck"] * 2
+    assert changes(vm.sh(f"echo 0 >>deck; {job}", status=1)) == ["deck"]
+    vm.sh(job.replace("-np", "--checkpoint-force -np"))
     vm.sh("cat series anew.commit1 anew deck", lines() * 2 + "50\n")
 
 

@@ -151,7 +151,8 @@ static void prepare_hosts(struct fleet *fleet, char *hosts)
             words_add(&names, name);
     const bool is_launcher = hub->origin.sorts_versions;
     const char *apart = is_launcher ? find_apart(fleet, &names) : nullptr;
-    if ((apart || (hub->watches_early && !has_cluster())) && !fleet->has_prepared)
+    const bool is_early = hub->watches_early || hub->origin.has_checkpoints;
+    if ((apart || (is_early && !has_cluster())) && !fleet->has_prepared)
         verdicts_watch_all(hub);
     fleet->has_prepared = true;
     if (is_launcher)
@@ -572,6 +573,8 @@ static void obey_request(struct service *service, char *verb)
     } else {
         add_failure(fleet, "this " WORKER_PROGRAM " knows no request \"%s\"; update it", verb);
     }
+    if (fleet->hub.origin.has_checkpoints && text_is_listed(verb, "judge end abort"))
+        sharing_answer_uses(fleet);
 }
 
 static void send_answer(struct hub *hub)

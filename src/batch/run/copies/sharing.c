@@ -3,6 +3,8 @@
  * outlasted a round of reports. */
 #include "run/copies/sharing.h"
 
+#include "os/ignore.h"
+#include "run/verdict/ownership.h"
 #include "base/each.h"
 #include "base/mem.h"
 #include "base/program.h"
@@ -11,6 +13,7 @@
 #include "run/options/per_host.h"
 #include "run/util/tree.h"
 
+#include <fnmatch.h>
 #include <string.h>
 
 enum {
@@ -437,4 +440,61 @@ void sharing_find(struct fleet *fleet, bool has_ended)
             !per_host_matches(&hub->per_host, path->name))
             judge_path(&search, path, has_gaps);
     mem_free(search.chosen);
+}
+
+/* ---- the input of a checkpoint ---- */
+
+static uint32_t count_watched(const struct site_report *report)
+{
+    return report->is_hooked && report->gap == OPEN_GAP_NONE ? report->task_count : 0;
+}
+
+/* Software and caches are no input. Outside the directory only files that were read are. */
+static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags)
+{
+    char path[PATH_BYTES], top[PATH_BYTES];
+    struct map known = {0};
+    const char *rest = name;
+    while (str_has_prefix(rest, "../"))
+        rest += strlen("../");
+    if ((rest > name && (flags & OPEN_HAS_EXECUTED || !(flags & OPEN_HAS_READ))) ||
+        (*rest == '.' && strchr(rest, '/')) || fnmatch("*/.*/*", rest, 0) == 0 ||
+        strstr(name, IGNORE_PYTHON_CACHE))
+        return false;
+    path_reached(hub->address.source, name, path);
+    const bool is_software = ownership_find_environment(&known, path, top) != ENVIRONMENT_NONE;
+    map_fini(&known);
+    return !is_software;
+}
+
+/* What lies behind a link has other names, so the link counts as a listing too. */
+static void answer_use(struct hub *hub, struct used_path *path)
+{
+    enum { READS = OPEN_HAS_READ | OPEN_HAS_MISSED | OPEN_HAS_LISTED | OPEN_WAS_LINK };
+    uint32_t flags = 0;
+    ARRAY_EACH(use, path->uses, path->count)
+        flags |= use->flags;
+    const char kind = flags & OPEN_ANY_CHANGE ? FOLDER_OUTPUT : FOLDER_INPUT;
+    if (kind == path->told_use || !(flags & (READS | OPEN_ANY_CHANGE)))
+        return;
+    path->told_use = kind;
+    if (kind == FOLDER_INPUT && !may_be_input(hub, path->name, flags))
+        return;
+    hub_answer(hub, (enum folder_answer)kind, nullptr, path->name);
+    if (kind == FOLDER_INPUT && flags & OPEN_WAS_LINK)
+        hub_answer(hub, FOLDER_INPUT, nullptr,
+                   path_format((char[PATH_BYTES]){0}, "%s/.", path->name));
+}
+
+void sharing_answer_uses(struct fleet *fleet)
+{
+    struct hub *hub = &fleet->hub;
+    char number[16];
+    uint32_t count = count_watched(&hub->report);
+    MAP_EACH(struct used_path, path, &hub->usage.paths)
+        answer_use(hub, path);
+    FLEET_EACH(copy, fleet)
+    count += count_watched(&copy->report);
+    str_format(number, sizeof(number), "%u", (unsigned)count);
+    hub_answer(hub, FOLDER_SEEN, nullptr, number);
 }

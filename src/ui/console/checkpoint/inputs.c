@@ -22,9 +22,12 @@ enum {
 
 /* These numbers are stored. */
 enum input_state { INPUT_SAME, INPUT_CHANGED_IN_RUN, INPUT_CHANGED, INPUT_IS_OUTPUT };
+enum { STATE_BITS = 0xf, BIT_USED = 0x10, BIT_NEW = 0x20 }; /* in the byte of that state */
+enum { BIT_OTHER_STREAM = 1, BIT_KNOWS_USES = 2 };
 
 struct input_file {
     enum input_state state;
+    bool is_used, is_new;
     uint64_t length, mtime_ns; /* at the last start */
     uint64_t digest;           /* at the first; 0 = it was not read */
     char name[];
@@ -73,20 +76,42 @@ static void take_status(struct input_file *file, const struct stat *status)
     file->mtime_ns = (uint64_t)timespec_ns(status->st_mtim);
 }
 
+static void take_contents(struct inputs *inputs, struct input_file *file)
+{
+    const bool is_read = file->length <= SMALL_BYTES ||
+                         (file->length <= FILE_BYTES_MAX &&
+                          inputs->hashed_bytes + file->length <= TOTAL_BYTES_MAX);
+    inputs->hashed_bytes += is_read ? file->length : 0;
+    file->digest = is_read ? read_digest(file) : 0;
+}
+
 void inputs_add(struct inputs *inputs, const char *name, const struct stat *status, bool is_new)
 {
     if (find_file(inputs, name))
         return;
     struct input_file *file = find_or_add(inputs, name);
     take_status(file, status);
-    if (is_new) {
+    file->is_new = is_new;
+    if (is_new)
         file->state = INPUT_CHANGED;
-    } else if (file->length <= SMALL_BYTES ||
-               (file->length <= FILE_BYTES_MAX &&
-                inputs->hashed_bytes + file->length <= TOTAL_BYTES_MAX)) {
-        inputs->hashed_bytes += file->length;
-        file->digest = read_digest(file);
-    }
+    else
+        take_contents(inputs, file);
+}
+
+static bool is_listing(const char *name)
+{
+    return str_equal(program_last_name(name), ".");
+}
+
+/* A name that is missing counts as an empty file of no time. */
+void inputs_note_use(struct inputs *inputs, const char *name)
+{
+    struct stat status;
+    if (!is_listing(name) && stat(name, &status) == 0 && S_ISREG(status.st_mode))
+        inputs_add(inputs, name, &status, false);
+    else if (is_listing(name) || stat(name, &status) == 0)
+        find_or_add(inputs, name)->state = INPUT_IS_OUTPUT; /* so it is never compared */
+    find_or_add(inputs, name)->is_used = true;
 }
 
 void inputs_note_output(struct inputs *inputs, const char *name)
@@ -133,6 +158,10 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
     struct stat status;
     MAP_EACH(struct input_file, file, &inputs->files) {
         const bool is_there = stat(file->name, &status) == 0;
+        /* A job may have made a file that it had missed. */
+        if (file->state == INPUT_SAME && is_there && file->length + file->mtime_ns == 0 &&
+            !has_changed_after(file->name, ended_ns))
+            file->state = INPUT_IS_OUTPUT;
         /* Jobs remove empty files that serve as signals. */
         if (file->state == INPUT_SAME && (is_there ? !is_same(file, &status) : file->length > 0))
             file->state = INPUT_CHANGED_IN_RUN;
@@ -143,11 +172,42 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
     }
 }
 
-static void list_files(const struct inputs *inputs, enum input_state state, struct strbuf *text)
+/* An argument has named such a file. The records do not tell of it. */
+static bool is_outside(const struct input_file *file)
+{
+    return *file->name == '/' || str_has_prefix(file->name, "../");
+}
+
+/* A listing of the top directory makes only its new files inputs. */
+static bool is_used(const struct inputs *inputs, const struct input_file *file)
+{
+    char above[PATH_BYTES];
+    if (file->is_used)
+        return true;
+    if (file->is_new && !strchr(file->name, '/'))
+        return find_file(inputs, ".") != NULL;
+    for (const char *slash = file->name; (slash = strchr(slash + 1, '/'));)
+        if (find_file(inputs, path_format(above, "%.*s/.", (int)(slash - file->name), file->name)))
+            return true;
+    return false;
+}
+
+enum relevance { IRRELEVANT, DOUBTFUL, RELEVANT };
+
+static enum relevance relevance_of(const struct inputs *inputs, const struct input_file *file)
+{
+    if (file->state != INPUT_CHANGED && file->state != INPUT_CHANGED_IN_RUN)
+        return IRRELEVANT;
+    if (inputs->knows_uses && !is_outside(file))
+        return is_used(inputs, file) ? RELEVANT : IRRELEVANT;
+    return file->is_used || (file->state == INPUT_CHANGED && !file->is_new) ? RELEVANT : DOUBTFUL;
+}
+
+static void list_files(const struct inputs *inputs, enum relevance relevance, struct strbuf *text)
 {
     size_t count = 0;
     MAP_EACH(const struct input_file, file, &inputs->files)
-        if (file->state == state && ++count <= NAMED_MAX)
+        if (relevance_of(inputs, file) == relevance && ++count <= NAMED_MAX)
             text_addf(text, "%s%s", text->length > 0 ? ", " : "", file->name);
     if (count > NAMED_MAX)
         text_addf(text, " and %zu more", count - NAMED_MAX);
@@ -155,15 +215,40 @@ static void list_files(const struct inputs *inputs, enum input_state state, stru
 
 void inputs_list_changes(const struct inputs *inputs, struct strbuf *text)
 {
-    struct strbuf unclear = {0};
     if (inputs->has_other_stream)
         text_addf(text, "standard input");
-    list_files(inputs, INPUT_CHANGED, text);
-    list_files(inputs, INPUT_CHANGED_IN_RUN, &unclear);
-    if (unclear.length > 0)
-        text_addf(text, "%s%s (unless the job itself wrote that)",
-                  text->length > 0 ? ", and also " : "", unclear.text);
-    strbuf_fini(&unclear);
+    list_files(inputs, RELEVANT, text);
+}
+
+void inputs_list_doubts(const struct inputs *inputs, struct strbuf *text)
+{
+    list_files(inputs, DOUBTFUL, text);
+}
+
+/* A change that did not matter is forgotten too, for the job may use that file from now on. */
+static void accept_files(struct inputs *inputs, enum relevance most)
+{
+    struct stat status;
+    MAP_EACH(struct input_file, file, &inputs->files) {
+        if (file->state == INPUT_SAME || file->state == INPUT_IS_OUTPUT ||
+            relevance_of(inputs, file) > most)
+            continue;
+        file->state = INPUT_SAME;
+        file->is_new = false;
+        if (stat(file->name, &status) == 0)
+            take_contents(inputs, file);
+        else
+            file->length = file->mtime_ns = file->digest = 0;
+    }
+}
+
+void inputs_accept(struct inputs *inputs, bool is_forced)
+{
+    accept_files(inputs, is_forced ? RELEVANT : IRRELEVANT);
+    if (!is_forced)
+        return;
+    inputs->stored = (struct input_stream){.digest = HASH_BEGIN};
+    inputs->has_other_stream = false;
 }
 
 /* ---- standard input ---- */
@@ -194,11 +279,13 @@ void inputs_write(const struct inputs *inputs, struct wr *out)
     wr_u64(out, stream->length);
     wr_u64(out, stream->digest);
     wr_u8(out, stream->has_ended ? 1 : 0);
-    wr_u8(out, inputs->has_other_stream ? 1 : 0);
+    wr_u8(out, (inputs->has_other_stream ? BIT_OTHER_STREAM : 0) |
+                   (inputs->knows_uses ? BIT_KNOWS_USES : 0));
     wr_u32(out, (uint32_t)inputs->files.count);
     MAP_EACH(const struct input_file, file, &inputs->files) {
         written_put_string(out, file->name);
-        wr_u8(out, (uint8_t)file->state);
+        wr_u8(out, (uint8_t)(file->state | (file->is_used ? BIT_USED : 0) |
+                             (file->is_new ? BIT_NEW : 0)));
         wr_u64(out, file->length);
         wr_u64(out, file->mtime_ns);
         wr_u64(out, file->digest);
@@ -210,10 +297,15 @@ void inputs_read(struct inputs *inputs, struct rd *in)
     inputs->stored.length = rd_u64(in);
     inputs->stored.digest = rd_u64(in);
     inputs->stored.has_ended = rd_u8(in) != 0;
-    inputs->has_other_stream = rd_u8(in) != 0;
+    const uint8_t bits = rd_u8(in);
+    inputs->has_other_stream = bits & BIT_OTHER_STREAM;
+    inputs->knows_uses = bits & BIT_KNOWS_USES;
     for (uint32_t left = rd_u32(in); left > 0 && rd_left(in) > 0; left--) {
         struct input_file *file = find_or_add(inputs, written_next_string(in));
-        file->state = rd_u8(in);
+        const uint8_t state = rd_u8(in);
+        file->state = state & STATE_BITS;
+        file->is_used = state & BIT_USED;
+        file->is_new = state & BIT_NEW;
         file->length = rd_u64(in);
         file->mtime_ns = rd_u64(in);
         file->digest = rd_u64(in);

@@ -3,8 +3,9 @@
  * console/checkpoint/search.h. Each checkpoint passes it on to the next, along with the changes
  * that were found, because the state still stems from that first input.
  *
- * No system tells who has written a file. So a file is taken for an output only if the job is known
- * to write it, or if it has appeared while the job ran. Any other change is named. */
+ * Where the tasks were watched, it is known which of these files they have used. Otherwise a file is
+ * taken for an output only if the job is known to write it, or if it has appeared while the job
+ * ran. */
 #ifndef CONSOLE_CHECKPOINT_INPUTS_H
 #define CONSOLE_CHECKPOINT_INPUTS_H
 
@@ -23,6 +24,7 @@ struct inputs {
     uint64_t hashed_bytes;
     struct input_stream stored, present;
     bool has_other_stream;
+    bool knows_uses; /* all that the job has used up to its state was told by inputs_note_use() */
 };
 
 void inputs_init(struct inputs *inputs);
@@ -35,6 +37,8 @@ void inputs_read(struct inputs *inputs, struct rd *in);
 void inputs_add(struct inputs *inputs, const char *name, const struct stat *status, bool is_new);
 /* The job writes this file, so its changes are not named. */
 void inputs_note_output(struct inputs *inputs, const char *name);
+/* The job has read this file or found it missing. "DIRECTORY/." means all that is in there. */
+void inputs_note_use(struct inputs *inputs, const char *name);
 /* True if the file is an input, and had this size and time at the last start. */
 bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, uint64_t mtime_ns);
 /* True if the file is known, and is as at the first start. */
@@ -45,7 +49,12 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns);
 /* Takes the next bytes of standard input, or with |length| 0 its end. Returns true if they are the
  * first that differ from the stored ones. */
 bool inputs_take_stream(struct inputs *inputs, const void *bytes, size_t length);
-/* Appends the names of all that has changed, for the user. */
+/* Appends the names of the changed inputs, for the user. */
 void inputs_list_changes(const struct inputs *inputs, struct strbuf *text);
+/* The same for other changed files, of which it is not known whether they are inputs. */
+void inputs_list_doubts(const struct inputs *inputs, struct strbuf *text);
+/* Forgets the changes of files that are no input. If it |is_forced|, the present files and the coming
+ * standard input become the job's input. */
+void inputs_accept(struct inputs *inputs, bool is_forced);
 
 #endif

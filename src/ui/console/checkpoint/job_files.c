@@ -6,6 +6,7 @@
 #include "base/each.h"
 #include "base/folder_service.h"
 #include "base/hash.h"
+#include "base/mem.h"
 #include "base/program.h"
 #include "console/checkpoint/rollbacks.h"
 #include "console/checkpoint/search.h"
@@ -54,7 +55,8 @@ static uint64_t wall_ns(void)
     return (uint64_t)clock_read_ns(CLOCK_REALTIME);
 }
 
-static void warn_of_changes(const struct job_files *files, const char *beginning)
+/* Returns false after printing which inputs have changed. */
+static bool refuse_changes(const struct job_files *files)
 {
     struct strbuf changes = {0}, path = {0};
     inputs_list_changes(&files->inputs, &changes);
@@ -62,13 +64,25 @@ static void warn_of_changes(const struct job_files *files, const char *beginning
         const bool is_special = *at == ' ' || (ispunct((unsigned char)*at) && !strchr("/._-", *at));
         text_addf(&path, "%s%c", is_special ? "\\" : "", *at);
     }
-    if (changes.length > 0)
-        out_explain(
-            "warning: %s from before a change of %s; to start anew, type `rm -f %s` and then "
-            "the same command",
-            beginning, changes.text, strbuf_text(&path));
+    const bool is_same = changes.length == 0;
+    if (!is_same)
+        out_explain("the checkpoint is from before a change of %s; add --checkpoint-force to go on "
+                    "with its state, or type `rm -f %s` to start anew",
+                    changes.text, strbuf_text(&path));
     strbuf_fini(&changes);
     strbuf_fini(&path);
+    return is_same;
+}
+
+static void warn_of_other_changes(const struct job_files *files)
+{
+    struct strbuf names = {0};
+    inputs_list_doubts(&files->inputs, &names);
+    if (names.length > 0)
+        out_explain("warning: PVM could not watch whether the job reads %s, which changed or "
+                    "appeared after its start",
+                    names.text);
+    strbuf_fini(&names);
 }
 
 /* ---- the bytes behind a commit ---- */
@@ -294,29 +308,48 @@ static struct rd read_outputs(struct job_files *files)
     return end;
 }
 
-static void prepare_start(struct job_files *files, bool takes_inputs, uint64_t ended_ns)
+/* Returns false after printing why the job must not go on. */
+static bool review_files(struct job_files *files, bool takes_inputs, uint64_t ended_ns)
 {
-    struct review review = {.files = files,
-                            .takes_inputs = takes_inputs,
-                            .commit_ns = files->resumed.commit_ns,
-                            .ended_ns = ended_ns};
+    struct review *review = files->review = allocate(1, sizeof(*review));
+    *review = (struct review){.files = files,
+                              .takes_inputs = takes_inputs,
+                              .commit_ns = files->resumed.commit_ns,
+                              .ended_ns = ended_ns};
     if (files->resumed.commit)
         inputs_compare(&files->inputs, ended_ns);
-    if (!search_files(files->folder, files->arguments, review_file, &review) &&
-        files->resumed.commit)
+    if (!search_files(files->folder, files->arguments, review_file, review) &&
+        files->resumed.commit && !files->inputs.knows_uses)
         out_explain("warning: only the first %d files of this folder are compared with the "
                     "checkpoint; list the folders of results in .pvmignore",
                     SEARCH_ENTRIES_MAX);
-    warn_of_changes(files, "the job goes on with a state");
-    explain_written(&review);
-    map_fini(&review.written);
-    strbuf_fini(&review.written_names);
+    inputs_accept(&files->inputs, files->is_forced);
+    return refuse_changes(files);
+}
+
+static void end_review(struct job_files *files)
+{
+    if (!files->review)
+        return;
+    map_fini(&files->review->written);
+    strbuf_fini(&files->review->written_names);
+    mem_free(files->review);
+    files->review = NULL;
+}
+
+void job_files_begin(struct job_files *files)
+{
+    warn_of_other_changes(files);
+    explain_written(files->review);
     if (files->resumed.commit)
-        guard_closed_files(&review);
-    files->resumed.ended_ns = ended_ns;
+        guard_closed_files(files->review);
+    files->resumed.ended_ns = files->review->ended_ns;
+    end_review(files);
     rollbacks_begin(&files->resumed, files->folder);
     note_doubts(files);
     files->started_ns = wall_ns();
+    files->seen_count = 0;
+    files->knew_uses = files->inputs.knows_uses || !files->resumed.commit;
 }
 
 void job_files_continue_job(void)
@@ -324,9 +357,11 @@ void job_files_continue_job(void)
     is_continued = true;
 }
 
-void job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments)
+bool job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments,
+                    bool is_forced)
 {
-    *files = (struct job_files){.store = store, .arguments = arguments, .started_ns = UINT64_MAX};
+    *files = (struct job_files){
+        .store = store, .arguments = arguments, .is_forced = is_forced, .started_ns = UINT64_MAX};
     if (!getcwd(files->folder, sizeof(files->folder)))
         *files->folder = '\0';
     str_copy(files->host, sizeof(files->host), host_table_name(pvm_mytid()));
@@ -342,14 +377,17 @@ void job_files_open(struct job_files *files, const struct checkpoint_store *stor
         inputs_read(&files->inputs, &rest);
     while (rd_ok(&rest) && rd_left(&rest) > 0)
         words_add(&files->doubts, written_next_string(&rest));
-    prepare_start(files, !knows_inputs, store->found.version ? store->ended_ns : UINT64_MAX);
+    return review_files(files, !knows_inputs, store->found.version ? store->ended_ns : UINT64_MAX);
 }
 
-void job_files_restart(struct job_files *files)
+bool job_files_restart(struct job_files *files)
 {
     job_files_finish(files);
     read_outputs(files);
-    prepare_start(files, false, UINT64_MAX);
+    if (!review_files(files, false, UINT64_MAX))
+        return false;
+    job_files_begin(files);
+    return true;
 }
 
 void job_files_list_outputs(const struct job_files *files, struct strbuf *names)
@@ -363,10 +401,23 @@ void job_files_list_outputs(const struct job_files *files, struct strbuf *names)
     outputs_fini(&latest);
 }
 
-void job_files_take_input(struct job_files *files, const void *bytes, size_t length)
+bool job_files_take_input(struct job_files *files, const void *bytes, size_t length)
 {
-    if (inputs_take_stream(&files->inputs, bytes, length))
-        warn_of_changes(files, "the job goes on with a state");
+    return !files || !inputs_take_stream(&files->inputs, bytes, length) || refuse_changes(files);
+}
+
+void job_files_take_uses(struct job_files *files, const struct strbuf *answer)
+{
+    if (!files)
+        return;
+    WORDS_EACH(word, answer) {
+        if (*word == FOLDER_INPUT)
+            inputs_note_use(&files->inputs, word + 1);
+        else if (*word == FOLDER_OUTPUT)
+            inputs_note_output(&files->inputs, word + 1);
+        else if (*word == FOLDER_SEEN)
+            files->seen_count = (uint32_t)strtoul(word + 1, NULL, 10);
+    }
 }
 
 /* ---- ends ---- */
@@ -386,8 +437,13 @@ void job_files_finish(struct job_files *files)
 
 void job_files_close(struct job_files *files)
 {
-    warn_of_changes(files, "the job has gone on with a state");
     explain_doubts(files);
+    job_files_free(files);
+}
+
+void job_files_free(struct job_files *files)
+{
+    end_review(files);
     strbuf_fini(&files->doubts);
     inputs_fini(&files->inputs);
     outputs_fini(&files->resumed);
@@ -461,6 +517,7 @@ void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out)
     MAP_EACH(struct output_file, file, &files->draft.files)
         if (files->list_count < size && file->record.kind == WRITTEN_AT_END)
             file->record.kind = WRITTEN_ANYWHERE;
+    files->inputs.knows_uses = files->knew_uses && files->seen_count >= size;
     outputs_write(&files->draft, files->folder, out);
     inputs_write(&files->inputs, out);
     WORDS_EACH(words, &files->doubts)

@@ -13,7 +13,11 @@ struct job_files {
     char **arguments;
     char folder[PATH_BYTES]; /* of pvm */
     char host[256];          /* likewise */
+    bool is_forced;          /* changed inputs are accepted */
     struct inputs inputs;
+    struct review *review;  /* until job_files_begin() */
+    bool knew_uses;         /* of the job up to the commit from which the members have started */
+    uint32_t seen_count;    /* of the tasks that are watched */
     struct outputs resumed; /* at the commit from which the members have started */
     uint64_t resumed_key;   /* tells the checkpoint of |resumed| from all others */
     struct strbuf doubts;   /* word list: the bytes that no start could cut off; the job fails */
@@ -26,24 +30,31 @@ struct job_files {
 /* This process continues a detached job. If the earlier console was lost, what follows the commit
  * in the files is that job's own, and job_files_open() cuts it off as a restart does. */
 void job_files_continue_job(void);
-/* Call before the first start, from the checkpoint that |store| has found or from the beginning. */
-void job_files_open(struct job_files *files, const struct checkpoint_store *store,
-                    char **arguments);
-/* The same before each later start. */
-void job_files_restart(struct job_files *files);
+/* Call before the first start, from the checkpoint that |store| has found or from the beginning. It
+ * changes no file. Returns false after printing that an input has changed. */
+bool job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments,
+                    bool is_forced);
+/* Then rolls the outputs back. */
+void job_files_begin(struct job_files *files);
+/* Both before each later start. */
+bool job_files_restart(struct job_files *files);
 /* Call now and then while the members run. After a restart it may wait for the hosts. */
 void job_files_tick(struct job_files *files);
 /* Call when the members have ended, if the hosts can still be asked. */
 void job_files_finish(struct job_files *files);
 /* Then writes how the job has left the files of its latest checkpoint, for the next command. */
 void job_files_write_tails(struct job_files *files, struct wr *out);
-/* Prints the job's last lines, if its input has changed or its output has doubtful bytes. */
+/* Prints the job's last lines, if its output has doubtful bytes, and frees |files|. */
 void job_files_close(struct job_files *files);
+void job_files_free(struct job_files *files);
 
-/* As saver_list_outputs(). */
+/* Appends the files that the members had written at the latest checkpoint to the word list. */
 void job_files_list_outputs(const struct job_files *files, struct strbuf *names);
-/* Takes the next bytes of standard input, or with |length| 0 its end. */
-void job_files_take_input(struct job_files *files, const void *bytes, size_t length);
+/* Takes the next bytes of standard input, or with |length| 0 its end. Returns false after printing
+ * that it has changed. This call and the next accept NULL. */
+bool job_files_take_input(struct job_files *files, const void *bytes, size_t length);
+/* Takes what an |answer| of base/folder_service.h tells of the files that the tasks use. */
+void job_files_take_uses(struct job_files *files, const struct strbuf *answer);
 
 void job_files_begin_draft(struct job_files *files);
 /* Takes the |list| of CHECKPOINT_TAG_FILES, which a member on |host| has sent at its time

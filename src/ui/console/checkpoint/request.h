@@ -16,6 +16,8 @@ struct checkpoint_request {
     char **arguments;
     /* With --copy-folder: makes a request of base/folder_service.h. False with |error| set. */
     bool (*ask_copies)(const char *request, struct strbuf *error);
+    /* Brings job_files_take_uses() up to date, or sets |error|. */
+    void (*ask_uses)(struct strbuf *error);
     const struct strbuf *returned; /* word list: the names that have come back from the copies */
     /* For --check-restart, which has copies, so that the members wait in each stored commit. */
     int only_commit;         /* no other is stored; 0 = any */

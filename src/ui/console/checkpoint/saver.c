@@ -144,6 +144,11 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         saver_free(saver);
         return NULL;
     }
+    if (!job_files_open(&saver->files, &saver->store, request->arguments, request->is_forced)) {
+        job_files_free(&saver->files);
+        saver_free(saver);
+        return NULL;
+    }
     saver->holds = (struct holds){.context = saver->context,
                                   .wants_each_commit = request->every_s == 0};
     saver->resumed = saver->stored = (int)found->version;
@@ -164,7 +169,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
             request->folder);
     store_mark(&saver->store, getenv(CHECKPOINT_VARIABLE));
     store_explain(&saver->store, "warning: ");
-    job_files_open(&saver->files, &saver->store, request->arguments);
+    job_files_begin(&saver->files);
     return saver;
 }
 
@@ -224,9 +229,9 @@ bool saver_has_checkpoint(const struct saver *saver)
     return saver->stored != 0;
 }
 
-void saver_list_outputs(const struct saver *saver, struct strbuf *names)
+struct job_files *saver_files(struct saver *saver)
 {
-    job_files_list_outputs(&saver->files, names);
+    return saver ? &saver->files : NULL;
 }
 
 bool saver_misses_end(const struct saver *saver)
@@ -280,17 +285,6 @@ bool saver_restart(struct saver *saver, bool is_routine)
 const struct strbuf *saver_build(const struct saver *saver)
 {
     return &saver->build;
-}
-
-void saver_roll_back(struct saver *saver)
-{
-    job_files_restart(&saver->files);
-}
-
-void saver_take_input(struct saver *saver, const void *bytes, size_t length)
-{
-    if (saver)
-        job_files_take_input(&saver->files, bytes, length);
 }
 
 /* ---- the stored state ---- */
@@ -582,6 +576,7 @@ static void complete_draft(struct saver *saver)
     struct wr files = {0};
     if (saver->wanted == 1 && saver->request->first_pause_ms)
         poll(NULL, 0, saver->request->first_pause_ms);
+    saver->request->ask_uses(&saver->store.error);
     if (saver->request->ask_copies)
         bring_files_home(saver);
     if (saver->store.error.length > 0) {

@@ -6,6 +6,7 @@
 #ifndef CONSOLE_CHECKPOINT_SAVER_H
 #define CONSOLE_CHECKPOINT_SAVER_H
 
+#include "console/checkpoint/job_files.h"
 #include "console/checkpoint/request.h"
 
 struct saver;
@@ -21,8 +22,8 @@ bool saver_misses_end(const struct saver *saver);
 /* True if each member has announced its end, so that none was killed while it wrote a file. */
 bool saver_has_all_ends(const struct saver *saver);
 bool saver_has_checkpoint(const struct saver *saver);
-/* Appends the files that the members had written at the latest checkpoint to the word list. */
-void saver_list_outputs(const struct saver *saver, struct strbuf *names);
+/* NULL for no saver. */
+struct job_files *saver_files(struct saver *saver);
 /* Call under --restart when all tasks have ended after a loss. Prints how much work is lost, and
  * prepares the next spawn. Returns false after printing why the tasks must not start again. A loss
  * that |is_routine| does not count against PVM_RECOVERIES. */
@@ -31,10 +32,6 @@ bool saver_restart(struct saver *saver, bool is_routine);
 const struct strbuf *saver_build(const struct saver *saver);
 /* True if a new state was stored since the last start. */
 bool saver_has_advanced(const struct saver *saver);
-/* Then takes the job's files back to the checkpoint, on the hosts that are there by now. */
-void saver_roll_back(struct saver *saver);
-/* Call with the bytes that are read from standard input, and with |length| 0 at its end. */
-void saver_take_input(struct saver *saver, const void *bytes, size_t length);
 
 /* The team has formed or recovered. |tids| is by seat, and stays valid. */
 void saver_seated(struct saver *saver, const int *tids);

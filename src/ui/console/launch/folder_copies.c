@@ -26,6 +26,7 @@ enum { PAUSE_MS_MIN = 250, PAUSE_MS_MAX = 2000 };
 
 static struct folder_client client;
 static bool needs_service;
+static struct job_files *job_files; /* of the checkpoints, or NULL */
 static struct {
     bool is_asked; /* the answer is still to be read */
     int64_t due_ms, pause_ms;
@@ -60,6 +61,7 @@ static void read_verdict(void)
     const bool lives = folder_client_read(&client, &answer);
     shared_files_take(&answer);
     note_results(&answer);
+    job_files_take_uses(job_files, &answer);
     verdict.is_asked = false;
     verdict.pause_ms = MIN_OF(2 * verdict.pause_ms, (int64_t)PAUSE_MS_MAX);
     verdict.due_ms = clock_monotonic_ms() + verdict.pause_ms;
@@ -79,6 +81,18 @@ bool folder_copies_check(void)
         verdict.is_asked = true;
     }
     return !*shared_files_fault() && failures.length == 0;
+}
+
+static void ask_uses(struct strbuf *error)
+{
+    read_verdict();
+    if (client.pid && failures.length == 0) {
+        folder_client_send(&client, "judge");
+        verdict.is_asked = true;
+        read_verdict();
+    }
+    if (*shared_files_fault())
+        text_fail(error, "its results may be wrong");
 }
 
 static bool ask_copies(const char *request, struct strbuf *error)
@@ -118,8 +132,10 @@ void folder_copies_prepare(struct launch *launch)
                            can_pass_folder_on();
     if (!passes_on)
         unsetenv(FOLDER_VARIABLE);
+    const bool is_watched = !launch->has_ranks || launch->checkpoint.folder;
     needs_service = launch->copies_folder ||
-                    (!passes_on && !launch->has_ranks && getcwd(here, sizeof(here)));
+                    (!passes_on && is_watched && getcwd(here, sizeof(here)));
+    launch->checkpoint.ask_uses = ask_uses;
     launch->checkpoint.returned = &results;
     if (launch->copies_folder)
         launch->checkpoint.ask_copies = ask_copies;
@@ -195,7 +211,7 @@ static bool tell_results(const struct launch *launch, struct strbuf *answer)
     bool is_told = true;
     text_append(&names, &results);
     if (launch->saver)
-        saver_list_outputs(launch->saver, &names);
+        job_files_list_outputs(saver_files(launch->saver), &names);
     WORDS_EACH(name, &names)
         is_told = is_told &&
                   folder_client_ask(&client, path_format(request, "result %s", name), answer);
@@ -210,6 +226,7 @@ bool folder_copies_open(struct launch *launch)
         return false;
     if (!needs_service)
         return true;
+    job_files = saver_files(launch->saver);
     detach_tell_backups();
     detach_lock_folder(false);
     text_addf(&request, "prepare%s", strbuf_text(&launch->rank_hosts));
@@ -278,6 +295,7 @@ bool folder_copies_close(struct launch *launch, int status)
     if (!launch->is_cut_off)
         folder_client_close(&client);
     note_results(&answer);
+    job_files_take_uses(job_files, &answer);
     const bool is_sound = launch->is_cut_off || shared_files_end(&answer, status);
     const bool has_failed = failures.length > 0;
     explain_failures(is_whole ? &failures : &answer);

@@ -67,9 +67,10 @@ struct follower {
     struct ranks *ranks;
     struct launch *launch;
     struct stream streams[OWNED_STREAMS];
-    size_t input_sent; /* of launch->input */
-    bool has_input;    /* its end is not sent */
-    bool has_failed;   /* input or output is incomplete */
+    size_t input_sent;    /* of launch->input */
+    bool has_input;       /* its end is not sent */
+    bool has_failed;      /* input or output is incomplete */
+    bool has_other_input; /* than the checkpoint */
     bool has_seen_repeat;
     bool has_passed_end; /* the tasks were sent a signal that asks for their end */
     bool is_patient;     /* it was the first, so a handler may be saving their work */
@@ -280,8 +281,9 @@ static void read_input(struct follower *follower)
                     strerror(error));
         follower->has_failed = true;
     }
-    saver_take_input(follower->launch->saver, bytes, (size_t)MAX_OF(got, 0));
-    if (got > 0)
+    if (!job_files_take_input(saver_files(follower->launch->saver), bytes, (size_t)MAX_OF(got, 0)))
+        follower->has_failed = follower->has_other_input = true;
+    else if (got > 0)
         text_add(&follower->launch->input, bytes, (size_t)got);
     else
         follower->launch->has_read_input = true;
@@ -368,7 +370,7 @@ static bool is_hopeless(struct follower *follower)
         out_explain("no memory to follow the tasks, so they are ended");
         return true;
     }
-    if (!folder_copies_check())
+    if (follower->has_other_input || !folder_copies_check())
         return true;
     if (ending == LAUNCH_END_NEVER)
         return false;

@@ -269,8 +269,10 @@ static bool open_saver(struct launch *launch, int count)
     launch->saver = saver_open(&launch->checkpoint, count);
     if (launch->policy.replaces_nobody)
         need_memory(setenv(setting_name(SETTING_PVM_RECOVERIES), "0", 1) == 0);
-    if (!inherit_has_input())
-        saver_take_input(launch->saver, "", 0);
+    if (!inherit_has_input() && !job_files_take_input(saver_files(launch->saver), "", 0)) {
+        saver_close(launch->saver, false, false);
+        return false;
+    }
     if (launch->saver && launch->trial.until)
         ask_for_digests(launch->trial.until);
     return launch->saver != NULL;
@@ -342,8 +344,8 @@ static int run_until_done(struct console *console, struct launch *launch, int co
         if (!launch->has_loss || !begin_restart(launch))
             return status;
         job_hosts_readd(&launch->hosts);
-        if (launch->saver)
-            saver_roll_back(launch->saver);
+        if (launch->saver && !job_files_restart(saver_files(launch->saver)))
+            return 1;
         if (launch->mpirun && !mpirun_place_again(launch))
             return 1;
     }
