@@ -115,8 +115,12 @@ def check_old_contents(trial):
             return True  # its job was ended in the middle
         return name in trial.changes and (key_of(name) in in_place if key_of(name) else in_place)
 
+    def has_grown(name, entry):
+        now = trial.got.tree.get(name)
+        return now and now.kind == entry.kind == "file" and now.content.startswith(entry.content)
+
     if lost := [name for name, entry in trial.before.items()
-                if not trial.has(name, entry) and not is_overwritten(name)]:
+                if not (trial.has(name, entry) or has_grown(name, entry) or is_overwritten(name))]:
         raise Wrong("an old content is lost", *lost[:6])
     for name in COMMON, TABLE:
         if lost := set(lines_of(trial.before, name)) - set(trial.lines(name)):
@@ -226,7 +230,7 @@ def leave_open_files(trial, tree):
             tree[stored[1]] = tree[name]
         else:
             trial.expect(rf"{AUTHOR} removed {pattern} on {trial.places[key_of(name)]}, but it "
-                         "stays: ", "an open file is not announced")
+                         "(stays|cannot be removed here): ", "an open file is not announced")
         tree[name] = trial.before[name]
     return {"announced: an open file is left alone"} if names else set()
 
@@ -345,6 +349,8 @@ def judge(case, before, wanted, got):
         return {"failed: the disk here is full"}
     if case.hazard == "cancel":
         return judge_cancel(trial)
+    if got.status == 255 and case.open_names and trial.says("has the file of that name open"):
+        return {kind.replace("announced", "failed") for kind in judge_whole_run(trial)}
     if got.status == 255:
         return judge_refusal(trial)
     if got.status != 0:

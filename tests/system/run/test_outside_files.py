@@ -51,6 +51,13 @@ LINES = [
     ("""echo a >../a; echo b >../b; RUN --detach --name a 'cat {} >{#}' ::: $UP/a >/dev/null
         pvm runs a wait >/dev/null; pvm runs a add ../b >/dev/null; pvm runs a wait >/dev/null
         pvm runs a remove >/dev/null; cat 1 2; lent""", "a\nb\n", 0, None),
+    # Tasks and ranks get the same, but no mounts.
+    ("""echo a >../a; mkdir ../d; echo b >../d/f; script s 'cat $1/f'
+        NP cat $UP/a ../a; NP --copy-folder cat $UP/a ../a; NP --read-only $UP/d ./s $UP/d
+        script t 'cat ../d/f'; pvm mpirun --host north --read-only ../d ./t; lent""",
+     "a\n" * 8 + "b\n" * 3, 0, QUIET),
+    ("""echo new >../f; there; echo older >~/north$UP/f
+        NP --read-only $UP/f cat $UP/f || echo no""", "no\n", 0, "remove that file there"),
     # The directory itself, by its absolute path.
     ("""echo a >in; RUN cp $PWD/in {} ::: $PWD/1; echo $PWD/2 | RUN cp in; cat 1 2
         RUN 'echo {} | grep -c ^$(pwd -P)' ::: $PWD/in; lent""", "a\na\n1\n", 0, QUIET),
@@ -83,6 +90,7 @@ def test_line(corner, line, out, status, err):
     if os.geteuid() == 0 and ("chmod a-w" in line or "writable" in line):
         pytest.skip("root may write any file")
     line = line.replace("RUN", RUN).replace("SOUTH", RUN.replace("north", "south"))
+    line = line.replace("NP", "pvm -np 2 --no-local")
     corner.sh(PRELUDE + line, out, status, err)
 
 

@@ -30,6 +30,9 @@ struct agent {
     struct strbuf arguments; /* word list: of the tasks */
     struct workplace place;
     char scratch_path[PATH_BYTES];
+    char source[PATH_BYTES]; /* the user's very directory; "" unless the host shares it */
+    struct scratch loans;    /* then takes the files from outside */
+    char loans_path[PATH_BYTES];
     struct live_tree tree;
     struct site site;
     struct strbuf brief;
@@ -84,6 +87,8 @@ static void open_site(struct agent *agent, enum scene_kind kind, const char *dir
         words_add(&agent->shared, home);
     WORDS_EACH(argument, &agent->arguments)
         text_addf(&agent->command, "%s ", argument);
+    if (*strbuf_text(&agent->arguments) == '/')
+        words_add(&agent->place.programs, agent->arguments.text);
     site->address = &agent->address;
     site->plan.wants_hook |= needs_witness;
     site->witness = needs_witness ? witness_open(text_reader(&agent->brief)) : nullptr;
@@ -91,6 +96,7 @@ static void open_site(struct agent *agent, enum scene_kind kind, const char *dir
         .kind = kind,
         .own_project = kind != SCENE_SHARED && *agent->project ? agent->project : nullptr,
         .shared = &agent->shared,
+        .programs = &agent->place.programs,
         .returns_neighbours = kind != SCENE_SHARED && !site->plan.has_same_path,
         .command = strbuf_text(&agent->command)};
     const int error = site_open(site, directory);
@@ -145,6 +151,7 @@ static void begin(struct agent *agent, const struct record *record)
     } else if (!plan->is_apart && part_find_source(&agent->address, path)) {
         if (plan->has_same_path && same_path_is_needed(&place->folders, path))
             same_path_try(&place->folders, path, &place->problem);
+        str_copy(agent->source, sizeof(agent->source), path);
         open_site(agent, SCENE_SHARED, path);
         answer(agent, COPY_PLACE, false, path);
     } else if (!plan->is_of_node && is_waived(agent, path)) {
@@ -171,6 +178,24 @@ static void make_scratch(struct workplace *place)
                   strbuf_text(&refusals));
     }
     strbuf_fini(&refusals);
+}
+
+/* Tasks get no private mounts, which would keep them from each other's memory. */
+static void take_outside(struct agent *agent, const struct record *record)
+{
+    struct workplace *place = &agent->place;
+    struct scratch *scratch = *agent->source ? &agent->loans : &place->scratch;
+    if (*agent->source)
+        (void)!chdir(agent->source); /* for ../NAME */
+    else if (!*agent->scratch_path)
+        make_scratch(place);
+    place->outside.mounting = MOUNTS_FAIL;
+    if (record->type == RECORD_FILE_DATA)
+        copy_put(place->batch, RECORD_ACK, rd_left(&record->body), "");
+    if (record->type == RECORD_OUTSIDE)
+        outside_places_take(&place->outside, scratch, record, place->batch);
+    else
+        scratch_take(scratch, record);
 }
 
 static void take_folder(struct agent *agent, const struct record *record)
@@ -333,6 +358,15 @@ static void take_record(struct agent *agent, const struct record *record)
     case RECORD_MIRROR:
         take_folder(agent, record);
         break;
+    case RECORD_OUTSIDE:
+    case RECORD_FILE_BEGIN:
+    case RECORD_FILE_DATA:
+    case RECORD_FILE_END:
+        take_outside(agent, record);
+        break;
+    case COPY_SUPPLIED:
+        answer(agent, COPY_SUPPLIED, false, "");
+        break;
     case RECORD_CHECK:
         complete_copy(agent, record->number != 0);
         break;
@@ -436,6 +470,8 @@ int agent_serve(int service)
     place->setup.returns_new_files = true;
     place->scratch = (struct scratch){
         .path = agent.scratch_path, .problem = &place->problem, .lock_fd = -1};
+    agent.loans = place->scratch;
+    agent.loans.path = agent.loans_path;
     agent.is_over = pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &service) < 0;
     while (!agent.is_over && !signal_to_end()) {
         take_message(&agent);
@@ -454,6 +490,9 @@ int agent_serve(int service)
     scratch_close(&place->scratch);
     if (*agent.scratch_path && !must_stay(&agent))
         scratch_remove(agent.scratch_path);
+    scratch_close(&agent.loans);
+    if (*agent.loans_path)
+        scratch_remove(agent.loans_path);
     if (place->setup.has_same_path)
         same_path_release(&place->folders);
     pvm_exit();

@@ -5,9 +5,14 @@
 #include "base/mem.h"
 #include "os/clock.h"
 #include "run/copies/verdicts.h"
+#include "run/files/named_files.h"
+#include "run/files/outside_files.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
+
+#include <stdlib.h>
+#include <unistd.h>
 
 enum { LISTINGS_MAX = 3 }; /* a file that still changes then is a log, or the like */
 
@@ -49,6 +54,49 @@ void host_copy_order(struct host_copy *copy, int type)
 {
     copy_put(&copy->sender.batch, type, 0, "");
     copy->is_busy = true;
+}
+
+/* ---- files from outside go out ---- */
+
+static struct outside_source outside_source_of(const struct hub *hub)
+{
+    const char *home = getenv("HOME");
+    return (struct outside_source){
+        .folders = &hub->address.names, .home = home ? home : "", .per_host = &hub->per_host};
+}
+
+/* Programs travel by themselves. On another computer than the user's, a file may be that host's. */
+static void list_named(const struct hub *hub, struct strbuf *paths)
+{
+    if (hub->site.plan.is_away || hub->address.is_copy)
+        return;
+    WORDS_EACH(word, &hub->greeting)
+        if (word != hub->greeting.text && access(word, X_OK) < 0)
+            named_files_split(word, NAMED_INPUTS, paths);
+}
+
+/* Tasks on a host that shares the directory may start unasked, except under --read-only. */
+static void offer_outside(struct host_copy *copy)
+{
+    const struct hub *hub = copy->hub;
+    struct strbuf named = {};
+    struct outside_source source = outside_source_of(hub);
+    source.omits_home = !hub->site.plan.is_away && machine_host_shares_home(copy->host_tid);
+    if (copy->shared.length == 0)
+        list_named(hub, &named);
+    outside_files_offer(&source, (struct outside_request){&named, &hub->read_only.names}, 0,
+                        &copy->offers, &copy->sender);
+    copy->is_busy = copy->offers.length > 0;
+    strbuf_fini(&named);
+}
+
+/* The wish comes before the agent's answers about the copy, so RECORD_CHECK follows these files. */
+static void take_wish(struct host_copy *copy, const struct record *wish)
+{
+    const struct outside_source source = outside_source_of(copy->hub);
+    outside_files_answer(&source, wish, true, &copy->offers, &copy->sender);
+    if (copy->shared.length > 0)
+        copy_put(sender_tail(&copy->sender), COPY_SUPPLIED, 0, "");
 }
 
 /* ---- the folder goes out ---- */
@@ -213,8 +261,13 @@ static void take_text(struct host_copy *copy, const struct record *record,
         copy->is_waived = (int)record->type == COPY_WAIVED;
         copy->is_bare = copy->hub->address.is_named_only && record->number == 0;
         copy->is_busy = false;
+        if (!copy->is_waived && !copy->outer)
+            offer_outside(copy);
         if (!*text)
             host_copy_send_folder(copy);
+        break;
+    case COPY_SUPPLIED:
+        copy->is_busy = false;
         break;
     case COPY_READY:
         if ((copy->hub->watches_copies || copy->hub->address.is_named_only) &&
@@ -284,6 +337,9 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
         break;
     case RECORD_MIRROR:
         take_mirror(copy, record);
+        break;
+    case RECORD_OUTSIDE:
+        take_wish(copy, record);
         break;
     case COPY_AGAIN:
         offer_expire(&copy->hub->origin.offer);

@@ -56,6 +56,7 @@ struct host_copy {
     char host[256];
     struct sender sender;
     struct mirror_upload upload;
+    struct strbuf offers;   /* run/files/outside_files.h */
     unsigned listing_count; /* of the folder, for the present order */
     struct arrivals arrivals;
     struct site_report report; /* the latest */

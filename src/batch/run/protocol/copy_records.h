@@ -7,6 +7,8 @@
  *
  *     to the agent                                  its answer
  *     COPY_BEGIN                                    COPY_PLACE, COPY_WAIVED, or RECORD_UNFIT
+ *     RECORD_OUTSIDE: run/files/outside_files.h     RECORD_OUTSIDE
+ *     COPY_SUPPLIED                                 COPY_SUPPLIED, or RECORD_UNFIT
  *     RECORD_MIRROR: run/mirror/messages.h          RECORD_MIRROR, or RECORD_UNFIT
  *     RECORD_CHECK                                  COPY_READY, COPY_AGAIN or RECORD_UNFIT
  *     COPY_RECALL                                   the changed files, COPY_RECALLED
@@ -65,6 +67,7 @@ enum {
     /* See run/copies/first_change.h. */
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
     COPY_CHANGED,
+    COPY_SUPPLIED, /* both ways, if there is no copy: behind the files of RECORD_OUTSIDE */
     COPY_WISH /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 
