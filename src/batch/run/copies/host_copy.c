@@ -71,18 +71,18 @@ static void list_named(const struct hub *hub, struct strbuf *paths)
     if (hub->site.plan.is_away || hub->address.is_copy)
         return;
     WORDS_EACH(word, &hub->greeting)
-        if (word != hub->greeting.text && access(word, X_OK) < 0)
+        if (word != hub->greeting.text && (S_ISDIR(file_mode(word)) || access(word, X_OK) < 0))
             named_files_split(word, NAMED_INPUTS, paths);
 }
 
-/* Tasks on a host that shares the directory may start unasked, except under --read-only. */
+/* Tasks on a host that shares the directory may start unasked, if copies are not ordered. */
 static void offer_outside(struct host_copy *copy)
 {
     const struct hub *hub = copy->hub;
     struct strbuf named = {};
     struct outside_source source = outside_source_of(hub);
     source.omits_home = !hub->site.plan.is_away && machine_host_shares_home(copy->host_tid);
-    if (copy->shared.length == 0)
+    if (copy->shared.length == 0 || !hub->address.is_named_only)
         list_named(hub, &named);
     outside_files_offer(&source, (struct outside_request){&named, &hub->read_only.names}, 0,
                         &copy->offers, &copy->sender);
