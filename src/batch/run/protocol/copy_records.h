@@ -68,7 +68,7 @@ enum {
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
     COPY_CHANGED,
     COPY_SUPPLIED, /* both ways, if there is no copy: behind the files of RECORD_OUTSIDE */
-    COPY_WISH /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
+    COPY_WISH      /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 
 enum recall_flag {
