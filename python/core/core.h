@@ -114,6 +114,7 @@ struct pvmjobs *queue_jobs(PyObject *queue);
 
 int calls_init(PyObject *module);
 int changes_init(PyObject *module);
+int record_init(PyObject *module);
 int environment_init(PyObject *module);
 int items_init(PyObject *module);
 int mapping_init(PyObject *module);

@@ -137,9 +137,9 @@ PyMODINIT_FUNC PyInit__core(void)
     PyObject *module = PyModule_Create(&definition);
     if (module &&
         (calls_init(module) < 0 || changes_init(module) < 0 || environment_init(module) < 0 ||
-         items_init(module) < 0 || message_init(module) < 0 || process_init(module) < 0 ||
-         queue_init(module) < 0 || run_init(module) < 0 || account_client_init(module) < 0 ||
-         admission_init(module) < 0 ||
+         record_init(module) < 0 || items_init(module) < 0 || message_init(module) < 0 ||
+         process_init(module) < 0 || queue_init(module) < 0 || run_init(module) < 0 ||
+         account_client_init(module) < 0 || admission_init(module) < 0 ||
          succession_init(module) < 0 || mapping_init(module) < 0 || tables_init(module) < 0 ||
          tenure_init(module) < 0 || watcher_init(module) < 0))
         Py_CLEAR(module);

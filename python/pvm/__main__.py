@@ -136,8 +136,6 @@ def run_map(options: argparse.Namespace) -> int:
                       read_only=options.read_only, per_host=options.per_host, env=options.env,
                       stored_values=options.stored_values)
         stack.callback(ex._abort)
-        if ex._loop.copies:
-            ex._loop.copies.missed.is_off = True  # the items are one step
         if options.output:
             out = stack.enter_context(open(options.output, "w", encoding="utf-8"))
         shows = sys.stderr.isatty() and not out.isatty()

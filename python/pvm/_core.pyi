@@ -26,9 +26,18 @@ def environment() -> list[bytes]: ...
 def withhold(variable: bytes, /) -> bytes:
     """NAME=value, or its stand-in if it is a secret: src/common/base/environment.h."""
 def is_withheld(variable: bytes, /) -> bool: ...
-def watch_folder(folder: bytes, is_offered: bool, /) -> None: ...
-def watched_paths(is_offered: bool, /) -> tuple[list[bytes] | None, list[bytes] | None]:
-    """The changed and the opened ones, since the last call. None if the system cannot tell."""
+def watch_folder(folder: bytes, /) -> None: ...
+def watched_paths() -> list[bytes] | None:
+    """Those that have changed since the last call. None if the system cannot tell."""
+def open_record() -> bool:
+    """Maps the record of this process's use of files. False if there is none: core/record.c."""
+def record_position() -> tuple[int, int]:
+    """Its count of changes, and its tick."""
+def record_news(change_count: int, tick: int, /) -> list[tuple[str, int]]:
+    """The entries that have changed since that count, each with its uses since that tick."""
+def record_has_gap() -> bool: ...
+def pause_record(is_paused: bool, /) -> bool:
+    """For this thread. Returns the old state."""
 def library_path() -> str: ...
 def lease(descriptor: int, offset: int, length: int, /) -> None:
     """These four are in src/common/system/memfile.h, and raise OSError."""

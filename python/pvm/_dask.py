@@ -16,7 +16,6 @@ stable_hash() in its place.
 dask.array.store() writes into its target from the tasks. They get a numpy.memmap as joblib's calls
 do, and refuse an array of which they have only a copy.
 """
-import itertools
 import os
 import pickle
 import re
@@ -36,7 +35,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, NoReturn
 from . import _memmap, errors
 from ._api._digest import digest
 from ._api._pickling import ForClient, Reduced, Reduction
-from ._base import _blob, _folder
+from ._base import _blob
 from ._base._locks import Lock
 from ._objects import _object_cache
 from ._pool import _loop
@@ -338,7 +337,6 @@ def compute(executor: "Submitter", graph: Any, keys: Any, options: dict[str, Any
     literals = set(wanted)  # dask returns these as they are in the graph, without a task
     may_stay = not (executor._is_job or _are_values_watched(options))
     running: set[Any] = set()  # of Calls
-    submits = itertools.count()
 
     def submit(execute: Execute, batch: Batch) -> Future[Any] | _Intermediate:
         stays = may_stay and len(batch) == 1 and batch[0][0] not in wanted
@@ -346,7 +344,6 @@ def compute(executor: "Submitter", graph: Any, keys: Any, options: dict[str, Any
             future = submit_to_job(executor, execute, batch, places)
         else:
             call = call_for(executor, run_alone if stays else run, execute, batch)
-            call.continues_step = next(submits) > 0
             future = executor._submit_task(call, stays)
         literals.difference_update(task[0] for task in batch)
         running.add(future)
@@ -432,9 +429,6 @@ def run_in_job(execute: Execute, batch: Batch) -> Batch:
     _appended.clear()
     if "dask.bag.core" in sys.modules:
         setattr(sys.modules["dask.bag.core"], "hash", stable_hash)
-    if _folder.noting_reads and any(type(task[1]) is not tuple or task[1][1] for task in batch):
-        with _folder.noting_reads():  # a task with inputs may rely on the files of earlier ones
-            return execute(batch)
     return execute(batch)
 
 

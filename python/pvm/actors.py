@@ -26,8 +26,7 @@ C = TypeVar("C")
 
 
 class _Executor(Executor):
-    _kind, _engine_class = "actor", ActorEngine
-    _folder_remedy = "pvm.ActorOptions(copy_folder=True)"
+    _kind = "actor"
 
 
 class Method(Generic[P, T]):

@@ -17,7 +17,9 @@ from . import _core, _dask, errors, machine
 from ._admission import _thresholds
 from ._api._failure import class_names
 from ._api._protocol import Setup
-from ._base import _folder, _imported, _logs
+from ._base import _imported, _logs
+from ._base._folder_service import Options as FolderOptions
+from ._copies._folder_engine import FolderActorEngine, FolderEngine
 from ._deploy import _hostfile
 from ._deploy._installer import Installer
 from ._pool import _actor, _loop
@@ -299,7 +301,7 @@ class Submitter(concurrent.futures.Executor):
         is_dasks = caller.f_globals.get("__name__") == "dask.base"
         _dask.warn_of_ignored(self, graph, options,
                               caller.f_locals.get("collections", ()) if is_dasks else ())
-        if (copies := self._loop.copies) and copies.same_path:
+        if (copies := self._loop.copies) and copies.options.same_path:
             self._loop.check_open()
             with copies.around_graph():
                 return _dask.compute(self, graph, keys, options)
@@ -428,8 +430,8 @@ class Executor(Submitter):
     name: under which `pvm runs` and `pvm web` show it; by default the script's, or the job's.
     ship: whether hosts get a copy of this venv or conda environment, which they keep. A host that
         lacks this version of Python gets the interpreter too.
-    copy_folder: whether a host that does not share this folder works in a copy of it. The changes
-        of calls there come back at sync_folder() and at the shutdown.
+    copy_folder: whether a host that does not share this folder works in a copy of it. Otherwise
+        it works in an empty one. Either way a call's files come back before its result.
     same_path: the same, and the copy lies at this folder's own path, so that absolute paths work.
     read_only: files or folders in this folder that calls only read, so that a host has them only
         once. It implies copy_folder.
@@ -440,8 +442,7 @@ class Executor(Submitter):
 
     _variables: Mapping[str, str] = {}  # for the workers, in place of this process's
     _thread_variables: tuple[str, ...] = ()  # that workers limit besides OpenMP's
-    _kind, _engine_class = "executor", Engine
-    _folder_remedy = "copy_folder=True"
+    _kind = "executor"
 
     def __init__(self, max_workers: int | None = None, mp_context: Any = None,
                  initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (), *,
@@ -489,9 +490,7 @@ class Executor(Submitter):
                       frozenset() if job is None else _versions.OwnImports().find())
         origin = _origin.of_this_process(self._variables, needs, job is not None,
                                          _variables_of(env))._replace(
-            per_host=tuple(_paths_of(per_host, "per_host")),
-            folder_remedy=f"Use {self._folder_remedy} if they read or write files" if job is None
-            else f"If they need files, {_JOBS_FOLDER_REMEDY}")
+            per_host=tuple(_paths_of(per_host, "per_host")))
         wanted = _hostfile.read(hosts)
         origin.variables.extend(_thresholds.variables_for(host.line for host in wanted))
         installer = Installer(_environment(ship))
@@ -501,14 +500,11 @@ class Executor(Submitter):
         if job is not None:
             loop = Client(job, store, max_workers, setup, origin, initializer, initargs, installer,
                           retry_failed, stored_values)
-        elif copy_option or _folder.is_inherited():
-            from ._copies._folder_engine import FolderActorEngine, FolderEngine
+        else:
             make = FolderActorEngine if setup.is_actor else FolderEngine
             loop = make(max_workers, setup, origin, installer, name, kind=self._kind)
-            loop.copy_folder, loop.same_path = bool(copy_option), bool(same_path)
-            loop.read_only = data
-        else:
-            loop = self._engine_class(max_workers, setup, origin, installer, name, kind=self._kind)
+            loop.folder_options = FolderOptions(origin.folder, bool(copy_option), bool(same_path),
+                                                tuple(data), origin.per_host)
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         loop.blobs = blobs
         loop.start(wanted, job)
@@ -534,12 +530,10 @@ class Executor(Submitter):
         _loop.kill(future)
 
     def sync_folder(self) -> None:
-        """Waits for the calls so far, also those of the actors that share the copies. Then it
-        brings their changes back, and gives all hosts the present state of the folder.
-
-        It leaves open files alone, and names them in a warning.
-        """
-        if not self._loop.copies:
+        """Waits for the calls so far, also those of the actors that share the copies, and then
+        gives all hosts the present state of the directory. It leaves out files that are open for
+        writing."""
+        if not (self._loop.copies and self._loop.copies.options.is_copy):
             remedy = _JOBS_FOLDER_REMEDY if self._is_job else "pass copy_folder=True"
             raise errors.BadParam(f"this executor has made no copies of the folder; {remedy}",
                                   "sync_folder")

@@ -17,20 +17,19 @@ from . import errors, lib, machine
 from ._api import _protocol as p
 from ._api._digest import digest
 from ._api._failure import exception_of
-from ._base import _host_marks, _launch, _lifetime, _logs, _session
+from ._base import _folder, _host_marks, _launch, _lifetime, _logs, _session
 from ._base._locks import Lock
-from ._deploy._installer import Installer, is_local
+from ._deploy._installer import Installer
+from ._job import _files
 from ._job._leader import POLL_S, Candidates, Streak, is_foreign
 from ._job._store import CALLS, RESULTS, Batch, Result, Unclaimed, enter, open_store
 from ._pool._call import Call, Options
 from ._pool._loop import Broken, Loop, explain_new_workers, log
 from ._serialize import _code
 from ._serialize._data_watch import DataWatch, Files
-from ._serialize._modules import (folder_of, is_apart, list_files, may_read_neighbours, name_some,
-                                  read_neighbours, read_package)
+from ._serialize._modules import folder_of, is_apart, list_files, name_some, read_package
 from ._serialize._object_refs import ObjectRefs
 from ._serialize._sources import Source, imports
-from ._worker import _own_folder
 from ._worker._origin import Origin
 from .messages import Message
 
@@ -68,13 +67,13 @@ class Client(Loop):
         from ._serialize._reachable_code import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
         self._keeps_values = stored_values
+        self._inputs: _files.StoredInputs | None = None  # once the first batch is written
         self._count = 0
         self._batches: list[Batch] = []  # all, because a new machine needs them again
         self._calls: dict[int, Call] = {}  # by their indices
         self._must_withdraw_failures = retry_failed
         self._streak, self._data = Streak(), DataWatch()
         self._is_detached = False
-        self._uncompared: dict[int, str] = {}  # new hosts, whose folder may not be the client's
 
     @property
     def size(self) -> int:
@@ -90,6 +89,9 @@ class Client(Loop):
             if error.code not in (lib.PvmCantStart, lib.PvmNoHost) or not self._store.is_here():
                 raise
             log.warning("job %r goes on without a host: %s", self._store.job, error)
+        self.origin = self.origin._replace(
+            job_files=_files.describe(self.origin.folder, self._store.job),
+            folder_names=_folder.names_of(self.origin.folder))
 
     def submit(self, packer: _code.Packer, function: _code.Function,
                arguments: Iterable[tuple[tuple[Any, ...], Mapping[str, Any]]],
@@ -149,14 +151,6 @@ class Client(Loop):
         self._kills: set[int] = set()
         self._stored_files: dict[str, tuple[int, Files]] = {}  # with the serial number of edits
 
-    def hosts_changed(self, new: dict[int, str]) -> None:
-        self._uncompared.update((tid, name) for tid, name in new.items() if not is_local(name))
-
-    def _compare_folders(self) -> None:
-        hosts, self._uncompared = self._uncompared, {}
-        if warning := _own_folder.explain(self.origin, hosts):
-            self.warn(warning)
-
     def _read_batches(self) -> None:
         for batch in self._store.new_pages(CALLS):
             if not batch.items:
@@ -173,12 +167,9 @@ class Client(Loop):
         folders = [folder_of(source) for name, source in modules.items()
                    if source.is_package and
                    is_apart(source, batch.modules.get(name.rpartition(".")[0]))]
-        shared = {folder_of(source) for name, source in modules.items()
-                  if may_read_neighbours(name, source)}
         is_next = self._store.append(CALLS, batch._replace(
             first=self._unclaimed.end, modules=modules,
-            packages={folder: read_package(folder) for folder in folders},
-            neighbours={folder: read_neighbours(folder) for folder in shared}))
+            packages={folder: read_package(folder) for folder in folders}))
         if is_next:
             self._stored_modules.update(modules)
             self._follow_data(folders)
@@ -195,9 +186,7 @@ class Client(Loop):
             self._stored_files[folder] = serial, files
             if names := [name for name in names if name in files and files[name] != now.get(name)]:
                 del self._stored_files[folder]
-                _logs.warn_once(f"the job has stored {name_some(names)} of {folder} before the "
-                                "last change, so hosts with disks of their own read the old "
-                                "content; pass it as an argument, or begin a new job")
+                self._refuse_values({f"{name_some(names)} in {folder}"})
 
     def _write_batch(self, batch: Batch) -> None:
         self._read_batches()
@@ -205,11 +194,21 @@ class Client(Loop):
             self._append(batch)
             self._read_batches()
         self._compare_batches(stored, batch)
+        self._refuse_values(self._stored_inputs().changed_for(
+            range(stored.first, stored.first + len(batch.items))))
         if self._changed_options.get(stored.first, stored.options).needs != batch.options.needs:
             self._change_needs(stored, batch.options)
         for offset in range(len(batch.items)):
             self._indices[stored.first + offset] = batch.first + offset
             self._deliver(stored.first + offset)
+
+    def _stored_inputs(self) -> _files.StoredInputs:
+        if not self._inputs:
+            self._inputs = _files.StoredInputs()
+            self._read_results()
+            for result in self._early_results.values():
+                self._inputs.add(result)
+        return self._inputs
 
     def _change_needs(self, stored: Batch, options: Options) -> None:
         self._store.append(CALLS, Batch(stored.first, [], b"", stored.name, b"", b"", options,
@@ -306,8 +305,6 @@ class Client(Loop):
             self._read_again()
         if self._awaits_foreign_leader():
             return 1.0  # its entry goes a moment after its notice
-        if self._uncompared:
-            self._compare_folders()
         if self._must_withdraw_failures:
             self._withdraw_failures()
             self._must_withdraw_failures = False

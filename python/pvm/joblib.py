@@ -16,6 +16,7 @@ import math
 import operator
 import os
 import sys
+import time
 import warnings
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -129,7 +130,6 @@ class _Shared(Executor):
 
     _latest: "_Shared | None" = None
     _thread_variables = "NUMBA_NUM_THREADS",
-    _folder_remedy = "the backend with executor=pvm.Executor(copy_folder=True)"
 
     def __init__(self, settings: object, variables: dict[str, str], start: tuple[Any, Any],
                  ship: bool) -> None:
@@ -160,7 +160,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     supports_timeout = supports_retrieve_callback = supports_inner_max_num_threads = True
     default_n_jobs = -1
     parallel: Any = None
-    _has_submitted = False  # in this run of the Parallel
+    _began_ns = 0  # this run of the Parallel
     _pre_dispatch: object = None  # the user's, while a job has all calls dispatched
 
     def __init__(self, executor: Executor | None = None, nesting_level: int | None = None,
@@ -215,7 +215,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
 
     def start_call(self) -> None:
         self._copies.checked.clear()
-        self._has_submitted = False
+        self._began_ns = time.time_ns()
         if type(self._in_use) is _Shared and self._in_use.is_outdated():
             self._in_use = _Shared.get(self.inner_max_num_threads, self._options)
         self._executor._functions.is_look_due = True
@@ -265,7 +265,7 @@ class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
         if self._pending_calls is None or self._pending_calls.engine is not executor._loop:
             self._pending_calls = PendingCalls(executor._loop, self._width)
         call = self._call_for(batch)
-        call.continues_step, self._has_submitted = self._has_submitted, True
+        call.submit_ns = self._began_ns
         executor._loop.run_status.add_bulky(call)
         _core.uninterrupted(self._pending_calls.add, call)
         return call

@@ -7,8 +7,8 @@ from contextlib import suppress
 from typing import NamedTuple, TextIO
 
 from . import _core, errors, lib
-from ._api._protocol import COPY
-from ._base import _folder, _launch, _lifetime, _logs, _session
+from ._api._protocol import SPAWNED
+from ._base import _folder, _launch, _lifetime, _session
 
 
 class Ended(NamedTuple):
@@ -133,19 +133,6 @@ def _path_advice(program: str) -> str:
     return f"; spawn() does not search PATH, so write {found!r}" if found else ""
 
 
-def _warn_of_stray_words(words: list[str]) -> None:
-    """A script screens its arguments itself, on its host."""
-    if service := _folder.beside():
-        top = service.folder
-        is_moved = not service.same_path and {*service.paths.values()} != {top}
-    else:
-        top, is_moved = _folder.top(), _folder.top() != os.getenv(_folder.ORIGIN, "")
-    for name in _folder.names_of(top) if is_moved else ():
-        if word := next((word for word in words if name + "/" in word + "/"), ""):
-            _logs.warn_once(f"the argument {word} of pvm.spawn() leads out of the copies on other "
-                            f"hosts; {_folder.REMEDY}", "stray argument")
-
-
 def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where: str | None = None,
           output: bool = True) -> list[Task]:
     """Starts `count` tasks, all or none, on the host `where` or on the hosts in turn.
@@ -174,7 +161,6 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
         from ._deploy._spawn_script import spawn_script
         tids = spawn_script(path, words, where, count, sink, variables)
     else:
-        _warn_of_stray_words(words)
         try:
             tids = _launch.spawn(path, words, where, count, sink, variables)
         except errors.NoProgram as error:
@@ -183,6 +169,5 @@ def spawn(program: str | os.PathLike[str], *args: object, count: int = 1, where:
     if service:
         service.note_tasks(tids)
     elif _folder.is_watched:
-        for host in set(map(_session.host_name, tids)):
-            _session.to_parent.tell(COPY, host, True)
+        _session.to_parent.tell(SPAWNED, *set(map(_session.host_name, tids)))
     return list(map(Task, tids))

@@ -3,28 +3,34 @@
 import atexit
 import codecs
 import io
+import itertools
 import os
 import sys
 from contextlib import suppress
 from functools import partial
 from time import perf_counter_ns
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from . import _core, errors, lib
 from ._admission import _thresholds
 from ._api import _protocol as p
 from ._api._failure import Failure, ValueLost, class_names
 from ._api._pickling import Parts
-from ._base import _imported, _launch, _logs, _process, _session
+from ._base import _folder, _imported, _launch, _logs, _process, _session
 from ._base._locks import Lock
 from ._serialize import _sources
-from ._worker import _children, _instance, _origin
+from ._worker import _children, _instance, _origin, _uses
 from ._worker._eviction import Eviction
 from ._worker._needs import IDLE_S, SCOUT, Tenancy, change_variables, measure
-from ._worker._runner import Runner
+from ._worker._runner import INITIALIZER, Runner
+
+if TYPE_CHECKING:
+    from ._worker._in_copy import InCopy
+    from ._worker._in_job import InJob
 
 LONG_CALL_MS = 50
 PARENT_CHECK_MS = 100
+LOOK_TURNS = 20  # of LONG_CALL_MS, between two looks at the files of a running call
 LACKS_LIBRARY = ": cannot open shared object file"  # the words of glibc's loader
 
 
@@ -92,14 +98,6 @@ def _missing_module(error: BaseException | None) -> str | None:
     return None
 
 
-def _may_lack_relative_path(error: BaseException) -> bool:
-    if not isinstance(error, FileNotFoundError):
-        return False
-    paths = [path for path in (error.filename, error.filename2)
-             if isinstance(path, (str, bytes, os.PathLike))]
-    return not paths or not all(map(os.path.isabs, paths))
-
-
 def _has_left_import(error: BaseException) -> bool:
     from traceback import walk_tb
     return any(frame.f_code.co_name == "<module>" and frame.f_globals.get("__spec__")
@@ -108,22 +106,22 @@ def _has_left_import(error: BaseException) -> bool:
 
 class HostRunner(Runner):
     """Leaves a call to other hosts if they have a module that this one lacks:
-    _missing_packages.py."""
+    _verdicts.py."""
 
-    missing_folder = ""
     has_failed = False  # also within a chunk
 
     def reject(self, problem: str) -> NoReturn:
         """The client ends this worker, also if the call catches the error."""
-        self.channel.tell(p.REJECTED, problem, self.has_begun)
+        self.reject_quietly(problem)
         raise errors.Error(problem, "submit")
+
+    def reject_quietly(self, problem: str) -> None:
+        self.channel.tell(p.REJECTED, problem, self.has_begun)
 
     def failure(self, error: BaseException) -> Failure:
         self.has_failed = True
         if _core.was_interrupted() and _has_left_import(error):
             self.channel.tell(p.HALF_IMPORTED)
-        if self.missing_folder and _may_lack_relative_path(error):
-            error.add_note(self.missing_folder)
         if isinstance(error, (OSError, ImportError)) and LACKS_LIBRARY in str(error):
             error.add_note(f"install that library on {os.uname().nodename}; with copy_folder=True, "
                            "PVM sends the libraries that a .so file of your folder needs")
@@ -140,6 +138,7 @@ class HostRunner(Runner):
 
 
 class Worker:
+    number = INITIALIZER  # of the present call
     attempt = 0  # as in the environment
     is_in_call = False  # only then are waiting items a backlog; `backlog_lock` guards its end
 
@@ -165,24 +164,33 @@ class Worker:
         self.runner.importer.is_with_client = _origin.is_here(origin)
         self.runner.importer.versions.waivers = [*origin.per_host, *["*"] * origin.keeps_packages]
         self.runner.importer.reject = self.runner.reject
-        if origin.folder_names:
-            from ._worker._in_copy import InCopy
-            self.in_copy = InCopy(self.runner, host, origin)
+        self.files = self._watch_files(host, origin)
         _children.adapt(origin, index, self.runner.importer)
         _imported.on_import("logging", partial(
             _logs.forward, self.setup.log_levels, self.setup.output, _children.process_name(index),
             partial(channel.tell, p.RECORD)))
         if unkept:
             _logs.warn_once(unkept)
-        if problem := _origin.missing_folder(origin, host):
-            self.runner.missing_folder = problem
-            _logs.warn_once(problem, f"{host} {origin.folder}")  # unless the client has told it
         if self.setup.output:
             _replace_streams(channel)
         self.backlog_lock = Lock()
         os.register_at_fork(after_in_child=lambda: setattr(self, "backlog_lock", Lock()))
         _process.start_thread(self.watch_parent)
         _process.start_thread(self.return_backlog)
+
+    def _watch_files(self, host: str, origin: _origin.Origin) -> "InCopy | InJob | None":
+        """None if this worker has the user's own files, or nobody can be told."""
+        files: InCopy | InJob | None = None
+        if origin.job_files:
+            from ._worker._in_job import InJob
+            files = InJob(host, origin, self.runner.reject_quietly)
+        elif origin.is_watched and (_folder.COPY in os.environ or _folder.RECORD in os.environ):
+            from ._worker._in_copy import InCopy
+            files = InCopy(self.runner, host, "*" in origin.per_host)
+        if files:
+            self.runner.report = files.report
+        _uses.hide_imports()
+        return files
 
     def watch_parent(self) -> None:
         """The parent's end is an abort. A living parent kills the worker first, and says so."""
@@ -193,12 +201,14 @@ class Worker:
     def return_backlog(self) -> None:
         """Gives back the items that wait behind a long one, and answers questions meanwhile."""
         with suppress(errors.Error):
-            while True:
+            for turn in itertools.count(1):
                 _core.await_long_call(LONG_CALL_MS)
                 with self.backlog_lock:
                     if self.is_in_call:  # the call may have ended while this thread woke up
                         self.return_items()
                 self.runner.give_back()
+                if self.files and turn % LOOK_TURNS == 0:
+                    self.files.report(self.number, has_ended=False)
                 for question in self.channel.receive(tag=p.SEEK, timeout=0):
                     self.seek(question.obj)
 
@@ -214,7 +224,9 @@ class Worker:
         if attempt != self.attempt:
             self.attempt, os.environ["PVM_ATTEMPT"] = attempt, str(attempt)
         began_ns, raised = perf_counter_ns(), b""
-        self.is_in_call = True
+        self.is_in_call, self.number = True, number
+        if self.files:
+            self.files.begin()
         try:
             result = self.runner.run(parts, number, key, flags)
         except BaseException as error:
@@ -234,6 +246,9 @@ class Worker:
         if self.eviction and self.eviction.has_cut(run_us):
             _process.end_now()
         head = p.RESULT_HEAD.pack(number, run_us, not raised) + raised
+        if self.files:
+            self.files.report(number)
+            head += self.files.take_inputs(not raised)
         if self.tenancy:
             if not is_interrupted:
                 self.tenancy.tell_outcome(not self.runner.has_failed)
@@ -249,6 +264,7 @@ class Worker:
 
     def get_ready(self) -> None:
         _core.toggle_busy()
+        _resume_record()
         try:
             with suppress(ValueLost):  # the first call then waits for the value, and initializes
                 if not self.defers_initializer:
@@ -257,6 +273,7 @@ class Worker:
                 self.tenancy.begin_work()
             if self.thresholds:
                 self.thresholds.admit_call()  # so that no call travels to a busy host
+            self.runner.report(INITIALIZER)
             self.channel.tell(p.READY)
         except BaseException as error:
             if _core.is_aborted():
@@ -265,6 +282,7 @@ class Worker:
             failure = self.runner.failure(error)
             logging.getLogger("concurrent.futures").critical("Exception in initializer:",
                                                              exc_info=True)
+            self.runner.report(INITIALIZER)
             self.channel.tell(p.FAILED, failure)
         finally:
             _core.toggle_busy()
@@ -294,9 +312,15 @@ class Worker:
                 _core.note_abort()
             elif message.tag == p.SEEK:
                 self.seek(message.obj)
-            elif message.tag == p.SYNCED:
-                self.in_copy.watch_anew()
+            elif message.tag == p.SYNCED and self.files:
+                self.files.watch_anew()
             del message  # frees the arguments before the wait
+
+
+def _resume_record() -> None:
+    """The start of Python and of this worker is no use of the user's files."""
+    os.environ.pop(_folder.PAUSED, None)
+    _core.pause_record(False)
 
 
 def _flush() -> None:

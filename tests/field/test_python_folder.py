@@ -23,7 +23,6 @@ EXECUTOR = HEAD + """
     def there(*call):
         return south.submit(*call).result()
 """
-MISSED = r"may have missed the changes of (.*), since .*sync_folder\(\)"
 LOSE_SOUTH = """
     south.options(retries=0).submit(lambda: os.kill(os.getppid(), 9)).exception()
 """
@@ -41,72 +40,27 @@ def south(vm, hosts):
 
 # ---- paths ----
 
-def test_a_path_to_the_hosts_own_disk_is_refused_however_it_comes(vm):
-    vm.write(".pvmignore", "raw\nmask")
-    vm.write("mask", ""), vm.write("local.py", "")
-    for top in vm.folder, fakessh.own_view(vm.home, "south", "project"):
-        write(top / "raw/data", "1")
-    vm.python(EXECUTOR + """
-    import ctypes, functools, numpy, types
+def test_a_path_to_the_hosts_own_disk_is_refused_however_it_is_used(vm):
+    vm.python(HEAD + """
+    import ctypes
+    pvm.add_hosts("south")
     HERE, path = pathlib.Path(__file__).parent, os.path.abspath("factor")
-    parts = os.getcwd().split("/")
-    class Settings:
-        data = HERE / "factor"
-    def by_default(path=path):
-        pass
     def swallow():
         try:
-            open("/".join([*parts, "factor"]))
+            open(HERE / "local.txt")
         except Exception:
             pass
-    for call in [(id, path), (id, os.fsencode(path)), (id, {path: 1}),
-                 (open, HERE / "new", "w"), (lambda: (HERE / "factor").read_text(),),
-                 (id, [types.SimpleNamespace(file=HERE / "factor")]), (id, f"wc <{path} | cat"),
-                 (id, f"sqlite:///{path}"), (id, numpy.array([path])), (id, ex.put([path])),
-                 (functools.partial(id, path),), (lambda: Settings,),
-                 (os.path.exists, HERE / "mask"), (os.path.exists, HERE / "local.py"),
-                 (sh, 'cat ~/project/factor'), (open, f'/other/slot0{path}'), (os.listdir, HERE),
-                 (by_default,), (swallow,), (lambda: glob.glob("/".join([*parts, "*"])),),
-                 (lambda: os.path.exists("/".join([*parts, ".pvmignore"])),),
-                 (lambda: pathlib.Path("/", *parts, "factor").stat(),),
-                 (lambda: open("/".join([*parts, "equal"]), "w"),)]:
-        error = south.submit(*call).exception()
-        assert "same_path=True" in str(error) and not isinstance(error, OSError), (call, error)
-    for text in f"{HERE}2/factor", f"/mnt{path}", "factor":
-        assert there(str, text) == text
-    assert there(lambda: [pathlib.Path("/", *parts, name).resolve().exists()
-                          for name in ("", "equal", "none")]) == [True, True, False]
-    assert there(os.stat, "factor").st_size == 1 and os.stat in os.supports_fd
-    assert there(os.listdir, HERE / "raw") == ["data"]
-    assert there((HERE / "equal").read_text) == "1"
-    assert here.submit((HERE / "factor").read_text).result() == "7"
-    EQUAL = HERE / "equal"
-    for text, is_refused in ("1", False), ("2", True), ("1", False):
-        EQUAL.write_text(text), ex.sync_folder()
-        assert bool(south.submit(lambda: EQUAL).exception()) == is_refused
-    cut = south.submit(lambda path: ctypes.CDLL(None).truncate(path, 0), bytes(HERE / "equal"))
-    assert "has written" in str(cut.exception())
+    def attempt(*call):
+        with pvm.Executor(1, copy_folder=True) as ex:
+            future = ex.options(host="south").submit(*call)
+            return future.exception() or future.result()
+    sh("touch local.txt")
+    for call in [((HERE / "factor").read_text,), (sh, "cat ~/project/factor"), (swallow,),
+                 (lambda: ctypes.CDLL(None).open(path.encode(), 0),), (os.listdir, HERE),
+                 ((HERE / "new").touch,)]:
+        assert isinstance(error := attempt(*call), pvm.Error), (call, error)
+    assert attempt((HERE / "equal").read_text) == "1" and attempt(str, path) == path
     """)
-
-
-def test_an_unused_path_gets_one_warning_and_a_shared_value_one_search(vm):
-    done = vm.python(EXECUTOR + """
-    import ctypes, functools
-    HERE = pathlib.Path.cwd()
-    for value in dict(os.environ), HERE, {"report": HERE / "report"}, str(HERE / "a/b"):
-        assert there(lambda value: (HERE, value), value) == (HERE, value)
-    made = south.submit(lambda path: ctypes.CDLL(None).creat(path, 0o600), bytes(HERE / "new"))
-    assert "has written" in str(made.exception())
-
-    class Counted:
-        def __fspath__(self):
-            print("searched")
-            return "factor"
-    shared, function = ex.put([Counted(), bytes(1 << 17)]), functools.partial(isinstance, Counted())
-    for _ in range(3):
-        assert there(len, shared) == 2 and there(function, object)
-    """)
-    assert done.out == "searched\n" * 2 and done.err.count("has the path") == 1
 
 
 def test_file_and_a_reload_lead_into_the_copy(vm):
@@ -126,7 +80,7 @@ def test_file_and_a_reload_lead_into_the_copy(vm):
     print(there(importlib.reload(single).read), there(rewrite))
     ex.sync_folder()
     """)
-    assert done.out == "7 7 7\n77 22\n" and not re.search("__file__|above|missed", done.err)
+    assert done.out == "7 7 7\n77 22\n" and not done.err
 
 
 def test_with_the_same_path_absolute_paths_work(vm):
@@ -135,14 +89,6 @@ def test_with_the_same_path_absolute_paths_work(vm):
     assert there(len, ex.put(bytes(1 << 20))) == 1 << 20
     """)
     assert vm.read("out") == "7"
-
-
-@pytest.mark.full
-def test_paths_that_leave_the_copy_are_named(vm):
-    said = vm.python(EXECUTOR + """
-    there(glob.glob, "../data/*"), there(pathlib.Path("factor").resolve)
-    """).err
-    assert "uses ../data, which lies outside" in said and "has returned a path in its copy" in said
 
 
 @pytest.mark.full
@@ -156,7 +102,7 @@ def test_with_the_same_path_dask_needs_no_sync(vm):
     """)
 
 
-# ---- sync_folder() and the warning ----
+# ---- sync_folder() ----
 
 @pytest.mark.full
 def test_after_ctrl_c_a_sync_waits_for_the_cleanup_of_the_calls(vm):
@@ -181,7 +127,7 @@ def test_after_ctrl_c_a_sync_waits_for_the_cleanup_of_the_calls(vm):
     """)
 
 
-def test_a_sync_waits_for_calls_moves_both_ways_and_leaves_open_files(vm):
+def test_a_sync_waits_for_calls_and_moves_both_ways(vm):
     done = vm.python(EXECUTOR + """
     def begin_log():
         sys.log = open("log", "w", buffering=1)
@@ -195,8 +141,7 @@ def test_a_sync_waits_for_calls_moves_both_ways_and_leaves_open_files(vm):
     print(there(lambda: print(2, file=sys.log) or sys.log.close() or sh("cat factor; echo *.out")))
     ex.sync_folder()
     """)
-    assert (done.out, vm.read("log")) == ("100 False\n8\n*.out\n", "1\n2\n")
-    assert done.err.count("has not moved log on south") == 2 and "missed" not in done.err
+    assert (done.out, vm.read("log")) == ("100 True\n8\n*.out\n", "1\n2\n")
 
 
 @pytest.mark.full
@@ -232,38 +177,6 @@ def full(*values):
     return pytest.param(*values, marks=pytest.mark.full)
 
 
-@pytest.mark.parametrize("program, named", [
-    full("there(sh, 'touch a b'); import ctypes; ctypes.CDLL(None).opendir(b'.')", "a, b on south"),
-    full("print(*south.map(lambda path: path.touch(), pathlib.Path().glob('[ef]*')))", None),
-    full("sh('echo 8 >factor'); there(int); there(int); ex.sync_folder()",
-         "factor on this computer"),
-    full("concurrent.futures.wait([south.submit(sh, 'rm factor')]); open('factor')",
-         "factor on south"),
-    full("there(sh, 'touch a'); here.submit(int); ex.sync_folder()", "a on south"),
-    full("here.submit(id, south.submit(sh, 'touch a')); ex.sync_folder()", "a on south"),
-    full("here.submit(sh, 'touch a').result(); there(int)", "a on this computer"),
-    full("list(south.map(sh, ['touch a'])); os.listdir(); ex.sync_folder()", "a on south"),
-    full("task, = pvm.spawn('/bin/touch', 'a', where='south')\n    while not task.ended: "
-         "time.sleep(0.02)\n    os.listdir(); ex.sync_folder()", "a on south"),
-    full("here.submit(sh, 'pvm spawn \"->\" -south /bin/touch a').result(); here.submit(int); "
-         "ex.sync_folder()", "a on south"),
-    full("there(sh, 'ln -s equal a'); ex.sync_folder(); there(sh, 'ln -sf factor a'); open('a'); "
-         "ex.sync_folder()", "a on south"),
-    full("os.mkdir('o'); ex.sync_folder(); there(sh, 'touch o/a'); os.rename('o', 'p'); "
-         "ex.sync_folder()", "o/a on south"),
-    full("there(sh, 'touch a'); os.fork() or os._exit(0); ex.sync_folder()", "a on south"),
-    full("there(sh, 'touch a'); os.stat = lambda *a, f=os.stat, **k: f(*a, **k); os.stat('equal'); "
-         "ex.sync_folder()", None),
-    full("held = open('factor', 'w'); there(int)", "factor on this computer"),
-    full("[each.submit(sh, 'mktemp -p .') for each in [south, here] * 20]", None),
-    full("south.map(sh, ['mktemp -p .'] * 200)", None),
-    full("there(sh, 'touch a; rm a'); sh('touch summary')", None),
-    full("import logging; logging.getLogger('a').addHandler(logging.FileHandler('log')); "
-         "there(int)", None)])
-def test_one_warning_names_the_files_that_could_be_missed(vm, program, named):
-    assert re.findall(MISSED, vm.python(f"{EXECUTOR}\n    {program}").err) == [named] * bool(named)
-
-
 LIBRARIES = """
     import dask, joblib, pvm.joblib
     def loop(lines):
@@ -283,64 +196,13 @@ LIBRARIES = """
 
 
 @pytest.mark.full
-@pytest.mark.parametrize("program, named", [
-    ("loop(['mktemp -p .'] * 12)", None), ("loop(['touch a']); loop(['true'])", "a on south"),
-    ("graph(south)", None), ("graph(south); graph(south)", "factor on south"),
-    ("graph(ex)", "factor on south")])
-def test_a_loop_of_joblib_and_a_graph_of_dask_are_one_step(vm, program, named):
+@pytest.mark.parametrize("program", [
+    "loop(['mktemp -p .'] * 12)", "loop(['touch a']); loop(['cat a'])",
+    "graph(south); graph(south)"])
+def test_joblib_and_dask_need_no_sync_for_the_files_of_one_host(vm, program):
     for module in "dask", "joblib":
         pytest.importorskip(module, reason=f"the Python module {module} is not installed")
-    said = vm.python(f"{EXECUTOR}{LIBRARIES}\n    {program}").err
-    assert re.findall(MISSED, said) == [named] * bool(named)
-
-
-def test_each_stale_use_by_the_client_is_named_also_after_a_harmless_warning(vm):
-    done = vm.python(EXECUTOR + """
-    import ctypes
-    sh("touch notes"), there(int), ex.sync_folder()
-    libc = ctypes.CDLL(None)
-    for name, use in [("a", os.path.exists), ("b", lambda _: glob.glob("*")), ("c", sh),
-                      ("factor", lambda name: libc.close(libc.open(name.encode(), 0))),
-                      ("unused", lambda _: open("equal").close()), ("a", os.stat)]:
-        (old := south.submit(sh, f"echo 1 >>{name}")).result(), use(name), ex.sync_folder()
-    old.result(), there(int), open("equal").close(), there(sh, "rm equal"), ex.sync_folder()
-    there(sh, "touch y z"), os.listdir()
-    """)
-    assert re.findall(MISSED, done.err) == ["notes on this computer"] + [
-        name + " on south" for name in ("a", "b", "c", "factor", "y, z")]
-
-
-@pytest.mark.full
-def test_a_sync_fails_for_files_of_two_writers_and_each_is_named(vm):
-    said = vm.python(EXECUTOR + """
-    for each in south, here:
-        each.submit(sh, "echo $PWD | tee $(seq 25)")
-    ex.sync_folder()
-    """, status=1).err
-    assert "another computer has also written" in said
-    said += vm.read(re.search(r"(\S+) names them", said)[1])
-    assert sorted(map(int, re.findall(r"stored as (\d+)\.job", said))) == list(range(1, 26))
-
-
-@pytest.mark.full
-def test_two_writers_clash_also_by_equal_appends_or_a_removal(vm):
-    assert "has also written equal, factor on south" in vm.python(EXECUTOR + """
-    south.submit(sh, "echo | tee -a equal factor"), here.submit(sh, "echo >>equal; rm factor")
-    ex.sync_folder()
-    """, status=1).err
-
-
-@pytest.mark.full
-def test_a_notebook_is_warned_at_the_end_of_the_cell(vm):
-    pytest.importorskip("IPython", reason="the Python module IPython is not installed")
-    said = vm.python("""
-    from IPython import InteractiveShell
-    shell = InteractiveShell.instance(user_module=__import__("__main__"))
-    """ + EXECUTOR + """
-    shell.run_cell("there(sh, 'touch a')")
-    ex.sync_folder()
-    """).err
-    assert re.findall(MISSED, said) == ["a on south"]
+    assert not vm.python(f"{EXECUTOR}{LIBRARIES}\n    {program}").err
 
 
 # ---- actors, tasks, and executors within them ----
@@ -364,19 +226,6 @@ def test_actors_and_scripts_share_the_copy_and_may_outlive_the_executor(vm):
 
 
 @pytest.mark.full
-def test_an_actor_takes_the_option_that_its_warning_names(vm):
-    done = vm.python(HEAD + """
-    pvm.add_hosts("south")
-    for option in False, True:
-        with pvm.ActorOptions(host="south", copy_folder=option).actor(pathlib.Path, "factor") as it:
-            print(it.read_text().result())
-            it.write_text("8")
-    print(sh("cat factor"))
-    """)
-    assert done.out == "old\n7\n8\n" and "pvm.ActorOptions(copy_folder=True)" in done.err
-
-
-@pytest.mark.full
 @pytest.mark.parametrize("option", [False, True])
 def test_an_executor_in_a_task_inherits_the_folder_or_copies_it(vm, hosts, option):
     hosts.make("north")
@@ -389,22 +238,11 @@ def test_an_executor_in_a_task_inherits_the_folder_or_copies_it(vm, hosts, optio
     vm.sh(f"pvm --copy-folder --no-local -S north -np 1 {sys.executable} main.py; cat out", "7")
 
 
-def test_a_job_warns_of_an_old_folder_and_advises_no_option_that_it_refuses(vm, hosts):
-    hosts.make("north")
-    said = vm.python(HEAD + """
-    with pvm.Executor(1, hosts=["north", "south"], job="sweep") as ex:
-        print(ex.options(host="north").submit(open, "factor").exception().__notes__,
-              file=sys.stderr)
-    """).err
-    assert re.search("south: .*factor", said) and "north has no directory" in said
-    assert "copy_folder" not in said
-
-
 @pytest.mark.parametrize("option", ["--copy-folder", full("--same-path")])
 def test_map_takes_the_option(vm, option):
     vm.write("work.py", "def items(): return range(9)\ndef work(n): open(f'{n}.out', 'w').close()")
     vm.python("")  # skips the test without the package
-    assert "missed" not in vm.sh(f"{sys.executable} -m pvm map {option} work.py south").err
+    assert not vm.sh(f"{sys.executable} -m pvm map {option} work.py south").err
     assert len(list(vm.folder.glob("*.out"))) == 9
 
 
@@ -437,14 +275,13 @@ def test_a_node_with_its_own_disk_returns_its_files_before_it_goes(vm, south, le
                         shlex.join(fakessh.in_namespaces("m", own_disk)))
     write(slurm / "hooks/task", f"enter={enter}")
     write(slurm / "hooks/prolog", f"echo {left} >left.$$")
-    said = vm.python(EXECUTOR.replace('["south"]', '["south slurm=1"]') + f"""
+    vm.python(EXECUTOR.replace('["south"]', '["south slurm=1"]') + f"""
     pvm._pool._cluster.IDLE_S = {1 if left == "59:00" else 999}
     there(sh, "cp factor out")
     while not os.path.exists("out") or ({left == "59:00"} and os.listdir("{slurm}/jobs")):
         time.sleep(0.05)
-    """).err
+    """)
     assert vm.read("out") == "7" and os.listdir(south.home / "disk")
-    assert re.findall(MISSED, said) == ["out on south"]
 
 
 @pytest.mark.full
@@ -462,13 +299,13 @@ def test_a_dead_host_stops_only_a_new_job(vm, south):
 @pytest.mark.faults
 def test_a_lost_host_is_no_error_if_its_files_are_back(vm):
     vm.python(EXECUTOR + """
-    there(sh, "touch out"), ex.sync_folder(), there(sh, "cp factor draft; rm draft")
+    there(sh, "touch out"), there(sh, "cp factor draft; rm draft")
     """ + LOSE_SOUTH)
 
 
 @pytest.mark.faults
 @pytest.mark.parametrize("end, said", [("", "pvm: "), full("ex.shutdown()", "Error: ")])
-def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, south, end, said):
+def test_a_lost_host_with_an_open_file_fails_the_executor(vm, south, end, said):
     done = vm.python("""
     import atexit, ctypes
     atexit.register(print, "handled")
@@ -476,7 +313,8 @@ def test_a_lost_host_fails_the_executor_and_keeps_its_files(vm, south, end, said
     (libc := ctypes.CDLL(None)).fopen.restype = ctypes.c_void_p
     libc.fputs(b"in C", ctypes.c_void_p(libc.fopen(b"../c", b"w")))
     """ + EXECUTOR + f"""
-    there(sh, "echo 1 >out"){LOSE_SOUTH}
+    there(lambda: setattr(sys, "log", open("out", "w")) or print(1, file=sys.log, flush=True))
+    {LOSE_SOUTH}
     {end}
     """, status=1)
     assert re.search(said + ".*not all files", done.err)

@@ -2,7 +2,6 @@
 """The surroundings of the tests of the Python package."""
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import textwrap
@@ -51,11 +50,10 @@ class Sandbox(pvmtest.Machine):
         return path
 
     def python(self, text, python=sys.executable):
-        """Runs a script that must succeed, and returns its output. The tests' folder is a home, so
-        the output lacks the line that names each host with a home of its own."""
+        """Runs a script that must succeed, and returns its output."""
         outcome = self.run([python, self.write("script.py", text)], 180)
         assert outcome.status == 0, str(outcome)
-        return re.sub(r"(?m)^node\d: .* stay there; .* it holds your home\. .*\n", "", outcome.out)
+        return outcome.out
 
     def background(self, text, **more):
         """Starts a script. Returns the process and a reader of its lines."""
@@ -91,6 +89,13 @@ class Sandbox(pvmtest.Machine):
     def need_own_folders(self):
         if not fakessh.has_namespaces():
             pytest.skip("the kernel allows no namespaces here")
+
+    def use_own_directory(self, node):
+        """The node works in its own version of this machine's directory, as with wd=."""
+        self.need_own_folders()
+        self.fake_nodes()
+        self.view_of(node, "").mkdir(parents=True, exist_ok=True)
+        self.write(node + ".env", f"export PVM_WD={self.tmp}")
 
     def view_of(self, node, name):
         """The file that the node sees in the place of this machine's `name`."""

@@ -9,6 +9,7 @@ import sysconfig
 
 import pytest
 
+import pvm
 import pvmtest
 from helpers import HERE, need, only_in_full
 from pvm._base import _logs
@@ -45,8 +46,7 @@ EXTENSION = """
 @pytest.fixture
 def other(box):
     """The folder that node1 sees in the place of the current one."""
-    box.need_own_folders()
-    box.fake_nodes()
+    box.use_own_directory("node1")
     return box.view_of("node1", "")
 
 
@@ -243,9 +243,7 @@ def test_a_module_that_was_sent_is_a_real_file(box, other):
         print(*there.map(look, ["lacking", "stale", "package", "package.in"]))
         print(*there.submit(neighbours).result())
     """).replace(str(box.tmp), "").splitlines()
-    assert lines == ["True True True True", "beside uses __file__, which on node1 names an old or "
-                     "missing /project/beside.py; if it reads that file, copy it there",
-                     "data the host's True"]
+    assert lines == ["True True True True", "data the host's True"]
     assert (other / "project/stale.py").read_text() == "old"
 
 
@@ -310,23 +308,22 @@ def test_code_from_before_a_save_is_not_named_after_the_saved_file(box):
     """) == "1 False\n"
 
 
-def test_a_package_that_looks_above_itself_is_named(box, other):
+def test_a_package_that_looks_above_itself_gets_a_verdict(box, monkeypatch):
+    box.need_own_folders()
+    box.fake_nodes()
     ways = dict(a="Path(__file__).parent.parent", b="Path(__file__).resolve().parents[1]",
-                c="os.path.dirname(os.path.dirname(__file__))",
-                d="os.path.join(os.path.dirname(__file__), '..', 'conf')")
-    for name, way in (ways | dict(inside="Path(__file__).parent / '...'")).items():
-        for folder in "package", "package/inner":
-            box.write(f"project/{folder}/{name}.py", f"import os\nfrom pathlib import Path\n{way}")
-            box.write(f"project/{folder}/__init__.py", "")
-    lines = box.python(HEAD + """
-    def load():
-        from package import a, b, c, d, inside
-        from package.inner import a, b, c, d
-    with pvm.Executor(1, hosts="node1") as ex:
-        ex.options(host="node1").submit(load).result()
-    """).splitlines()
-    assert [line.partition(" seems to look above its package, which on node1")[0]
-            for line in lines] == [f"package.{name}" for name in ways]
+                c="os.path.dirname(os.path.dirname(__file__))")
+    box.write("project/package/__init__.py", "")
+    box.write("project/conf", "")
+    for name, way in ways.items():
+        box.write(f"project/package/{name}.py",
+                  f"import os\nfrom pathlib import Path\nHAS = os.path.exists(f'{{{way}}}/conf')")
+    monkeypatch.chdir("project")
+    monkeypatch.syspath_prepend(os.getcwd())
+    for name in pvmtest.size("a", "abc"):
+        with pvm.Executor(1, hosts="node1") as ex:
+            future = ex.options(host="node1").submit(exec, f"import package.{name}", {})
+            assert "copy_folder=True" in str(future.exception())
 
 
 @only_in_full  # a further case of test_a_module_that_was_sent_is_a_real_file
@@ -405,15 +402,16 @@ def test_editable_layouts_and_installed_versions(box, other):
     box.env["PYTHONPATH"] += f":{box.tmp}/site-packages"
     assert box.python(HEAD + """
     def use():
-        import removed, flat.sub
+        import flat.sub
         return ([importlib.import_module(name).K
                  for name in ("flat", "flat.sub", "host.plugin", "linked", "linked.in")],
                 open(flat.sub.__path__[0] + "/data").read())
     with pvm.Executor(1, hosts="node1", max_tasks_per_child=1) as ex:
         print(*[ex.options(host="node1").submit(use).result() for _ in range(2)][1])
+        ex.options(host="node1").submit(exec, "import removed", {}).exception()
     """).replace(str(box.tmp), "").splitlines() == [
-        "calls on node1 import /project/removed.py, which the client lacks; if it is left over, "
-        "remove it there", "[2, 2, 2, 2, 2] 2"]
+        "[2, 2, 2, 2, 2] 2", "node1 is left out: a call has imported /project/removed.py on node1, "
+        "which your computer lacks; remove it there"]
 
 
 def test_compiled_modules(box, other):
@@ -433,18 +431,18 @@ def test_compiled_modules(box, other):
     import fast
     os.remove(fast.__file__)
     open(fast.__file__, "w").write("built again")
-    with pvm.Executor(1, hosts="node1") as ex:
+    for name in "fast", "alien.fast":
+        with pvm.Executor(1, hosts="node1") as ex:
+            ex.options(host="node1").submit(lambda: importlib.import_module(name).K).exception()
+    with pvm.Executor(1, hosts="node1", per_host=["fast", "alien"]) as ex:
         for name in "fast", "alien.fast":
             print(ex.options(host="node1").submit(lambda: importlib.import_module(name).K).result())
-        importlib.reload(importlib.import_module("alien"))
-        print(ex.options(host="node1").submit(lambda: __import__("alien").fast.K).result())
     """).replace(str(box.tmp), "").splitlines()
-    assert lines.pop(0).endswith("earlier text of fast; to run the new one, start the script again")
-    assert lines[:2] == ["fast uses /libown.so, which on node1 is not the client's; copy it there, "
-                         "or into the folder of the package", "12"]
-    assert lines[2].startswith("the client's build of alien.fast does not run on node1 (")
-    assert lines[2].endswith("use /project/alien/fast.so; keep that up to date")
-    assert lines[3:] == ["11", "11"]
+    assert lines[0].endswith("earlier text of fast; to run the new one, start the script again")
+    first, second = (line for line in lines if line.startswith("node1 is left out: "))
+    assert "fast uses /libown.so, which on node1 is not the client's" in first
+    assert "build of alien.fast does not run on node1 (" in second and 'per_host="alien"' in second
+    assert lines[-2:] == ["12", "11"]
 
 
 def test_an_unreadable_compiled_module_does_not_pass_for_a_missing_one(box):
@@ -460,11 +458,11 @@ def test_an_unreadable_compiled_module_does_not_pass_for_a_missing_one(box):
 def test_an_inode_vouches_for_no_file_on_another_host(box):
     for name in "same", "newer":
         box.write("package/" + name, "1")
-    listing, neighbours = _modules.list_files("package"), _modules.read_neighbours("package")
+    listing = _modules.list_files("package")
+    digests = _modules.digests_in("package", listing.files)
     os.utime(box.write("package/newer", "2"), ns=(0, listing.files["newer"][1] + 10**10))
-    assert listing.equal_files("package", False, lambda _: neighbours.digests) == {"same"}
-    assert listing.equal_files("package", True, lambda _: neighbours.digests) == {"same", "newer"}
-    assert _modules.other_neighbours("package", neighbours, b"") == ["newer"]
+    assert listing.equal_files("package", False, lambda _: digests) == {"same"}
+    assert listing.equal_files("package", True, lambda _: digests) == {"same", "newer"}
 
 
 def test_a_record_in_another_hosts_log_file_reaches_the_clients(box):

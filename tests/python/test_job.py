@@ -62,7 +62,7 @@ def test_other_items_or_another_function(vm):
 
 def test_failed_items_run_again_on_request(vm):
     def read(**options):
-        with pvm.Executor(1, job="j", store="store", **options) as ex:
+        with pvm.Executor(1, job="j", store="store", stored_values=True, **options) as ex:
             futures = [ex.submit(work.text_of, name) for name in "abc"]
             return "".join("?" if future.exception(60) else future.result() for future in futures)
 
@@ -77,6 +77,26 @@ def test_failed_items_run_again_on_request(vm):
     assert read() == "ab?" and read(retry_failed=True) == read() == "abc"
     with pytest.raises(ValueError, match="needs job="):
         pvm.Executor(retry_failed=True)
+
+
+def test_a_changed_input_file_is_refused(vm):
+    def copy(name):
+        with open(name) as source, open("state", "r+") as state:
+            return source.read() + state.read(0)
+
+    def run(**options):
+        with pvm.Executor(1, job="j", store="store", **options) as ex:
+            return "".join(ex.map(copy, "ab"))
+
+    for name in "a", "b", "state":
+        vm.write(name, name)
+    assert run() == "ab"
+    vm.write("a", "a"), vm.write("state", "other")
+    assert run() == "ab"
+    vm.write("b", "x")
+    with pytest.raises(ValueError, match="other values of b. To collect .* stored_values=True"):
+        run()
+    assert run(stored_values=True) == "ab"
 
 
 class Fatal(_store.Batch):

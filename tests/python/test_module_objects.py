@@ -122,12 +122,11 @@ def test_a_module_sees_what_calls_and_the_client_do_to_its_objects(box):
             SLIM.size, HOLDER["a"], settings.SECOND = 2, [3], (SECOND := [4])
             __import__("colorsys")  # the client looks at its modules again
             assert run(lambda: (SLIM.size, HOLDER, SECOND)) == (2, {"a": [3]}, [4])
-            assert run(read, "SLIM.size, HOLDER, FIRST") == (2, {"a": [3]}, [1])
+            assert run(read, "SLIM.size, HOLDER, FIRST, SECOND") == (2, {"a": [3]}, [1], [4])
             assert not log.buffer
             CODES[0] = 2
-            assert run(lambda: CODES[0]) == 2
+            assert run(lambda: (CODES[0], read("CODES[0]"))) == (2, 2) and not log.buffer
             assert run(lambda: LOCKED is settings.LOCKED)
-        assert "settings.CODES differs in the client" in log.buffer[0].getMessage()
     """)
 
 

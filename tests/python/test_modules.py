@@ -7,7 +7,6 @@ import sys
 
 import pytest
 
-from helpers import only_in_full
 from pvmtest import size
 
 pytestmark = pytest.mark.newer
@@ -25,8 +24,7 @@ def model(version):
 
 
 def test_another_host_with_older_files(box):
-    box.need_own_folders()
-    box.fake_nodes()
+    box.use_own_directory("node1")
     box.env.pop("PYTHONDONTWRITEBYTECODE", None)
     for folder, version in ("project", 2), (box.view_of("node1", "project"), 1):
         for name in "early", "edited", "stale", "late", "lost", "forked", "physics/gone":
@@ -76,75 +74,40 @@ def test_another_host_with_older_files(box):
 
 
 def test_data_files_that_are_edited_between_calls(box):
-    box.need_own_folders()
-    box.fake_nodes()
+    box.use_own_directory("node1")
     other = box.view_of("node1", "project")
     for folder, packages in ("project", ["sent", "same"]), (other, ["same"]):
         for package in packages:
             box.write(f"{folder}/{package}/__init__.py", DATA)
             box.write(f"{folder}/{package}/data/g.txt", "0")
-        box.write(f"{folder}/a/single.py", "HERE = __file__\ndef f(): pass")
-        box.write(f"{folder}/a/table", "0")
     said = box.python("""
         import logging, os, pathlib, sys, pvm
         logging.basicConfig(stream=sys.stdout, format="%(message)s")
-        sys.path += map(os.path.abspath, ["project", "project/a"])
-        import sent, same, single
+        sys.path.append(os.path.abspath("project"))
+        import sent, same
         def write(name, text): pathlib.Path("project", name).write_text(text)
         with pvm.Executor(1, hosts="node1") as ex:
             def run(f): return ex.options(host="node1").submit(f).result()
-            run(same.read), run(single.f)
+            run(same.read)
             for text in "012345":
                 write("sent/data/g.txt", text)
                 assert run(sent.read) == (text, text)
             os.rename("project/sent/data/g.txt", "project/sent/data/h.txt")
             assert run(lambda: os.listdir(sent.__path__[0] + "/data")) == ["h.txt"]
-            write("a/result", "")
-            run(single.f)
-            print("edit")
-            for text in "12":
-                write("same/data/g.txt", text), write("a/table", text)
-                run(same.read)
-        with pvm.Executor(1, job="j") as ex:
-            for text in "345":
-                write("same/data/g.txt", text * int(text))
-                ex.submit(same.read).result()
+            write("same/data/g.txt", "1")
+            ex.options(host="node1").submit(same.read).exception()
+        try:
+            with pvm.Executor(1, job="j") as ex:
+                for text in "345":
+                    write("same/data/g.txt", text * int(text))
+                    ex.submit(same.read).result()
+        except ValueError as error:
+            print(error)
         pvm.forget("j")
     """).splitlines()
-    assert len(said) == 4 and said[0] == "edit", said
-    assert "changed data/g.txt in" in said[1] and "not the client's: table;" in said[2]
-    assert "the job has stored data/g.txt" in said[3]
+    assert len(said) == 2 and "node1 is left out: the client has changed data/g.txt" in said[0]
+    assert "other values of data/g.txt in" in said[1]
     assert (other / "same/data/g.txt").read_text() == "0"
-
-
-@only_in_full
-@pytest.mark.parametrize("job", [None, "j"])
-def test_other_files_beside_a_single_module_are_named(box, job):
-    box.need_own_folders()
-    box.fake_nodes()
-    other = box.view_of("node1", "project")
-    for folder, text in ("project", "new"), (other, "old"):
-        box.write(f"{folder}/a/reads.py", "HERE, NAMES = __file__, ['z.json', 'removed']")
-        box.write(f"{folder}/a/plain.py", f"K = {text!r}")
-        box.write(f"{folder}/a/z.json", text)
-        box.write(f"{folder}/a/only/{text}", "")
-        box.write(f"{folder}/b/agrees.py", "HERE = __file__")
-        for inner in "ab":
-            box.write(f"{folder}/{inner}/equal", "text")
-    box.write(other / "a/removed", "")
-    assert box.python(f"""
-        import logging, os, sys, pvm
-        logging.basicConfig(stream=sys.stdout, format="%(message)s")
-        sys.path += map(os.path.abspath, ["project/a", "project/b"])
-        def use():
-            import reads, plain, agrees
-        with pvm.Executor(1, hosts="node1", job={job!r}, max_tasks_per_child=1) as ex:
-            for host in pvm.me().host, "node1", "node1":
-                ex.options(host=host).submit(use).result()
-        pvm.forget("j")
-    """) == (f"reads.py uses __file__, and on node1 these files of {box.tmp}/project/a are missing "
-             "or not the client's: removed, z.json, only/new; if it reads them, copy them there, "
-             "or make it a package, whose files are sent\n")
 
 
 VALUES = """

@@ -74,8 +74,7 @@ def test_a_call_imports_anew_what_it_has_written(vm):
 
 
 def test_hooks_load_the_clients_text_on_a_host_with_an_old_one(box):
-    box.need_own_folders()
-    box.fake_nodes()
+    box.use_own_directory("node1")
     box.write("hooks.py", HOOKS)
     for folder, value in (box.tmp, 2), (box.view_of("node1", ""), 1):
         box.write(folder / "by_path/__init__.py", "import hooks; hooks.on_path(__path__)")
@@ -93,17 +92,17 @@ def test_hooks_load_the_clients_text_on_a_host_with_an_old_one(box):
     with pvm.Executor(1, hosts="node1") as executor:
         ex = executor.options(host="node1")
         print(ex.submit(load, "by_path.core", "by_finder.core", "by_script", "plain").result())
-        ex.submit(load, "by_main").result()
-        save(1)
-        ex.submit(lambda: save(2) or rate()).result()
+        print(ex.submit(load, "by_main").exception())
         pathlib.Path("by_script.py").write_text("K = 3")
         importlib.reload(by_script)
         pvm._sources.imports.doubt()
         print(ex.submit(load, "by_script").result())
+        save(1)
+        ex.submit(lambda: save(2) or rate()).exception()
     """).splitlines()
-    assert len(lines) == 4 and (lines[0], lines[3]) == ("[102, 102, 102, 2]", "[103]"), lines
+    assert len(lines) == 4 and (lines[0], lines[2]) == ("[102, 102, 102, 2]", "[103]"), lines
     assert lines[1].startswith("the client imports by_main through __main__.Own, but a worker")
-    assert "params.py was written on node1, but calls there import the client's" in lines[2]
+    assert "params.py was written on node1, but calls there would import the client's" in lines[3]
 
 
 def test_an_object_that_pickle_refuses_goes_by_its_name(vm):
@@ -308,6 +307,6 @@ def test_so_does_an_object_whose_pickle_is_of_no_use(vm):
     with pvm.Executor(1) as ex:
         print(ex.submit(lambda: system.labs(options.rate)).result())
         options.values["rate"] = 4
-        assert "own.options differs" in str(ex.submit(lambda: options.rate).exception())
+        assert ex.submit(lambda: options.rate).result() == 4
     """).splitlines()
     assert warning.startswith("own.options cannot be unpickled (RecursionError") and result == "3"

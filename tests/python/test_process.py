@@ -13,7 +13,6 @@ import pytest
 
 import pvm
 import work
-from helpers import need
 from pvmtest import await_end, is_alive, wait_until, words_of
 
 pytestmark = pytest.mark.newer
@@ -102,7 +101,8 @@ def test_the_environment_on_another_computer(box, monkeypatch):
     assert [seen.get(name) for name in ("COLOUR", "THREADS", "OWN", "HOME", "DISPLAY")] == [
         SECRET, "profile", "host", f"{box.tmp}/node1/home", None]
     assert seen["PYTHONPATH"] == os.environ["PYTHONPATH"] + ":/there"
-    assert (folder, optimize) == (str(box.tmp), 1) and commands and SECRET not in str(commands)
+    assert folder.endswith(str(box.tmp)) and optimize == 1
+    assert commands and SECRET not in str(commands)
 
 
 def test_a_job_has_the_environment_but_its_store_has_not(vm):
@@ -179,72 +179,6 @@ def test_a_host_of_another_machine_serves_beside_it_but_not_for_a_job(box, caplo
     with pvm.Executor(hosts="node1") as ex:
         assert ex.options(host="node1").submit(os.getenv, "PVM_VMID").result() == "beside-1"
     assert "node1 was added, although it is in another virtual machine" in caplog.text
-
-
-def test_a_host_without_the_folder_is_named_once(box, caplog, monkeypatch):
-    box.need_own_folders()
-    box.fake_nodes()
-    folder = box.write("attic/project/data", "").parent
-    monkeypatch.chdir(folder)
-    with pvm.Executor(3, hosts="node1") as ex, pvm.actor(list, host="node1"):
-        assert ex.options(host="node1").submit(abs, -1).result() == 1
-        error = ex.options(host="node1").submit(os.stat, "data").exception()
-        absolute = ex.options(host="node1").submit(os.stat, box.tmp / "none").exception()
-        assert type(absolute) is FileNotFoundError and not hasattr(absolute, "__notes__")
-    told, = caplog.messages
-    assert told == ("node1: this directory does not exist there, so tasks run in the home "
-                    "directory. Use copy_folder=True if they read or write files")
-    note, = error.__notes__
-    assert type(error) is FileNotFoundError and f"node1 has no directory {folder}, " in note
-
-
-def test_joblib_follows_the_remedy_for_a_host_without_the_folder(box, caplog, monkeypatch):
-    joblib = need("joblib")
-    __import__("pvm.joblib")
-    box.need_own_folders()
-    box.fake_nodes()
-    monkeypatch.chdir(box.write("attic/project/data", "").parent)
-    pvm.add_hosts("node1")
-    with pvm.joblib._Shared.get(None, {}) as shared:
-        shared.options(host="node1").submit(abs, -1).result()
-    told, = caplog.messages
-    assert "Use the backend with executor=pvm.Executor(copy_folder=True) if" in told
-    with pvm.Executor(2, copy_folder=True) as ex:
-        with joblib.parallel_backend("pvm", executor=ex.options(host="node1")):
-            assert joblib.Parallel()([joblib.delayed(os.listdir)()]) == [["data"]]
-
-
-def test_a_host_with_a_folder_of_its_own_is_named_with_its_stale_files(box, caplog, monkeypatch):
-    box.need_own_folders()
-    box.fake_nodes()
-    monkeypatch.chdir(box.write("own/data", "new").parent)
-    box.view_of("node1", "own").mkdir(parents=True)
-    (box.view_of("node1", "own") / "data").write_text("old")
-    with pvm.Executor(2, hosts="node1") as ex:
-        ex.options(host="node1").submit(os.mknod, "result").result()
-        told, = caplog.messages
-    assert told.startswith("node1: tasks run in the host's own folder")
-    assert "stay there (data differs). Use" in told
-
-
-def test_the_topic_kept_names_a_file_that_a_task_has_written_on_a_host(box, monkeypatch):
-    box.need_own_folders()
-    box.fake_nodes()
-    monkeypatch.chdir(box.write("own/data", "").parent)
-    box.view_of("node1", "own/a/b").mkdir(parents=True)
-
-    def kept(starter):
-        return pvm.lib.inquire(f"kept {os.stat('.').st_ino}: {os.getcwd()}", 0, starter)
-
-    with pvm.Executor(1, hosts="node1") as ex:
-        for name in "a/.history", "a/__pycache__", "pvml.1000":
-            ex.options(host="node1").submit(os.mknod, name).result()
-        assert kept(pvm.lib.mytid()) == ""
-        ex.options(host="node1").submit(os.mknod, "a/b/result").result()
-        written_us = box.view_of("node1", "own/a/b/result").stat().st_mtime_ns // 1000
-        assert kept(pvm.lib.mytid()) == (
-            f'file "a/b/result"\nbytes 0\nmtime_us {written_us}\nhost "node1"\n\n')
-        assert kept(pvm.lib.mytid() + 1000) == ""
 
 
 def test_a_hostfile_stands_for_its_lines(tmp_path, monkeypatch):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a script changes in its own modules reaches the workers, as with ProcessPoolExecutor."""
+"""A script's changes to its own modules reach the workers, as with ProcessPoolExecutor."""
 import random
 
 import pytest

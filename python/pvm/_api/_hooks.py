@@ -18,7 +18,7 @@ from collections.abc import Callable, Sequence
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from typing import Any, NamedTuple, TypeGuard
 
-from .._base import _logs
+from .. import errors
 from ._pickling import Reduced, plain
 
 Finder = Callable[[str, Sequence[str] | None, Any], ModuleSpec | None]
@@ -85,8 +85,8 @@ def loader_for(name: str, clients: Hook | None, hosts: object) -> SourceFileLoad
     if is_hook(loader):
         return loader
     if clients:
-        _logs.warn_once(f"the client imports {name} through {clients.title}, but a worker does "
-                        f"not: {problem}; install that hook in the initializer", clients.title)
+        raise errors.Error(f"the client imports {name} through {clients.title}, but a worker "
+                           f"cannot: {problem}; install that hook in the initializer", "submit")
     return None
 
 

@@ -87,7 +87,7 @@ def _checksum_of(obj: Any) -> int | None:
 def attributes_of(obj: Any) -> Any:
     """Runs none of the object's code."""
     if issubclass(type(obj), type):
-        return type.__dict__["__dict__"].__get__(obj)
+        return vars(type)["__dict__"].__get__(obj)
     return object.__getattribute__(obj, "__dict__")
 
 

@@ -50,7 +50,7 @@ NEWS = 20  # the ledger has grown: the number of the first page of this leader, 
 KILL = 21  # an item's number
 FORGET = 22
 ORIGIN = 40  # to a new leader or standby: the Origin for the workers, and the count of a Streak
-# About a module that a host lacks: _missing_packages.py.
+# About a module that a host lacks: _verdicts.py.
 LACKS = 41  # from a worker: its name
 SEEK = 42  # to other workers: its name
 SOUGHT = 43  # their answer: (name, whether the host has it)
@@ -91,15 +91,16 @@ HOLD, RELEASE, CALL, KILL_CALL, KILL_ACTOR = range(71, 76)
 OUTCOME = 76  # from it: (the number of a CALL, the value or None, a Failure or None)
 DROP_CALL = 77  # to it: the number of a CALL that has failed, and whether that was read
 TAGS = 2**30
-# About copies of the folder: _folder_engine.py.
-COPY = 80  # from a worker, at its start and before a result: (a host, whether its copy has changed)
-SYNCED = 81  # to it: its copy equals the user's folder again
-READS = 82  # from it: (the host of its copy or "", the names that a task of dask has read there)
+# About copies of the directory: _copies.
+USED = 80  # from a worker, ahead of the values of a call: a Used
+SYNCED = 81  # to it: its copy equals the user's directory again
+SPAWNED = 82  # from it: the hosts on which a call has spawned tasks
 # From `pvm runs` and `pvm web`: bytes for _status.py.
 QUESTION = 90
 
 ITEM_HEAD = struct.Struct("<QQBI")  # number, function's key, flags, attempt
 # Number, microseconds, succeeded. After a failure a line follows for each class of the exception.
+# In a job, the pickled Inputs of _in_job.py may follow a success.
 RESULT_HEAD = struct.Struct("<QQ?")
 TIMED, CHUNK, JOINT = 1, 2, 4
 MAY_STAY = 8  # a large result is offered first, and its RESULT may then have only the head
@@ -126,6 +127,23 @@ class Setup(NamedTuple):
     is_actor: bool = False
     thread_variables: tuple[str, ...] = ()  # default to the worker's share of the processors
     imported: frozenset[str] = frozenset()  # for a job: the modules that the user's code imports
+
+
+Reads = dict[str, tuple[int, ...]]  # by name: the _folder.version_of() each file in the copy
+Listings = dict[str, list[str] | None]  # by the name of a directory: its entries in the copy
+
+
+class Used(NamedTuple):
+    """A call's use of the copy of a host. Names are relative to its top."""
+
+    host: str
+    number: int
+    reads: Reads  # also of the files that it has only looked for
+    listings: Listings
+    written: list[str]
+    needs_service: bool  # to judge new uses, or to bring files home
+    holds_files: bool  # the worker has some open for writing
+    is_recorded: bool
 
 
 class Channel:

@@ -2,31 +2,47 @@
 """The folder that follows a task (src/common/base/folder_service.h), as this process sees it.
 
 A copy usually lies at another path than the user's folder. Then the paths that PVM itself brings,
-such as __file__ and sys.path, move into the copy. The user's values never do; _stray_paths.py
-screens them.
+such as __file__ and sys.path, move into the copy. The user's values never do.
 """
 import os
+import stat
 import sys
 from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager, suppress
-from typing import TYPE_CHECKING
+from contextlib import suppress
+from functools import wraps
+from typing import TYPE_CHECKING, ParamSpec, TypeVar
+
+from .. import _core
 
 if TYPE_CHECKING:
     from ._folder_service import Service
 
 VARIABLE = "PVMFOLDER"
-HERE, ORIGIN, COPY, WATCHED = (VARIABLE + end for end in ("HERE", "ORIGIN", "COPY", "WATCHED"))
+HERE, ORIGIN, COPY, WATCHED, UNWATCHED, PAUSED, RECORD = (
+    VARIABLE + end for end in ("HERE", "ORIGIN", "COPY", "WATCHED", "UNWATCHED", "PAUSED", "OPENS"))
 SCRIPTS = "PVM_SCRIPT_FOLDERS"  # JSON: the spawner's current folder, then its names_of() the top
-REMEDY = "give same_path=True (in a command --same-path), or use a path relative to the folder"
+
+P = ParamSpec("P")
+T = TypeVar("T")
+Version = tuple[int, ...]  # of a file: see version_of()
 
 other_names: list[str] = []  # of the folder elsewhere; on this computer they do not lead to it
-# With `other_names`: takes a description and a value, and raises if that names a stale file.
-screen: Callable[[str, object], None] | None = None
-note_blob: Callable[[int, object], None] | None = None  # in such a worker: Guard.note_blob()
-noting_reads: Callable[[], AbstractContextManager[None]] | None = None  # that of a worker's InCopy
-is_watched = False  # in a worker: what it tells of changes reaches the process with the service
+is_bare = False  # in a worker: its copy began without the user's files
+is_watched = False  # in a worker: what it tells of files reaches the process with the service
 offered: list["Service"] = []  # those of the open executors
 os.register_at_fork(after_in_child=offered.clear)
+
+
+def unrecorded(function: Callable[P, T]) -> Callable[P, T]:
+    """Keeps PVM's own use of files out of the record of a worker."""
+    @wraps(function)
+    def call(*args: P.args, **kwargs: P.kwargs) -> T:
+        was_paused = _core.pause_record(True)
+        try:
+            return function(*args, **kwargs)
+        finally:
+            _core.pause_record(was_paused)
+    return call
 
 
 def beside() -> "Service | None":
@@ -37,7 +53,9 @@ def beside() -> "Service | None":
 
 
 def is_inherited() -> bool:
-    return bool(os.getenv(VARIABLE))
+    """A directory without copy_folder= is passed on only from within one of its bare copies."""
+    is_named_only = os.getenv(VARIABLE, "").partition("\x1f")[0].split()[4:5] == ["1"]
+    return bool(os.getenv(VARIABLE)) and (COPY in os.environ or not is_named_only)
 
 
 def inherited_variable() -> bytes:
@@ -47,7 +65,7 @@ def inherited_variable() -> bytes:
 def only_if_named(variables: list[bytes]) -> list[bytes]:
     """For a spawn that passes this task's folder on only if the variables say so."""
     none = f"{VARIABLE}=".encode()
-    if is_inherited() and not any(variable.startswith(none) for variable in variables):
+    if os.getenv(VARIABLE) and not any(variable.startswith(none) for variable in variables):
         return [*variables, none]
     return variables
 
@@ -68,10 +86,20 @@ def lies_in(path: str, folder: str) -> bool:
     return f"{path}/".startswith(folder + "/")
 
 
+@unrecorded
 def is_same(path: str, other: str) -> bool:
     with suppress(OSError, ValueError):
         return os.path.samefile(path, other)
     return False
+
+
+def version_of(path: str) -> Version:
+    """Its size and time. It is empty for a missing file, and equal for all directories."""
+    try:
+        status = os.stat(path)
+    except OSError:
+        return ()
+    return (-1,) if stat.S_ISDIR(status.st_mode) else (status.st_size, status.st_mtime_ns)
 
 
 def names_of(folder: str) -> tuple[str, ...]:
@@ -117,4 +145,5 @@ def enter(folder: str) -> None:
         os.chdir(folder)
         if not is_same(os.getenv("PWD", ""), folder):
             os.environ["PWD"] = folder
-    sys.path[:] = map(into_copy, sys.path)
+    if not is_bare:  # else the host's own packages would be lost, if the directory is the home
+        sys.path[:] = map(into_copy, sys.path)

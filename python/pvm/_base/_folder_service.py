@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The client of src/common/base/folder_service.h, for copy_folder=True and same_path=True.
+"""The client of src/common/base/folder_service.h.
 
 An executor starts a service. Actors and spawned tasks that begin beside that executor use it too,
 and it ends with the last of its users. Any thread may call.
@@ -12,13 +12,15 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterable
 from contextlib import suppress
+from fnmatch import fnmatchcase
+from typing import NamedTuple
 
 from .. import _core, errors, lib
 from . import _folder, _launch, _lifetime, _session
 from ._locks import RLock
 
 # The codes of an answer.
-FAILURE, VALUE, HOST, CHANGED, BACK, OPEN, CLASH, READ, FOREIGN, LOG = list("EVHNBOCRXL")
+FAILURE, VALUE, HOST, BARE, UNFIT, VERDICT, BACK, OPEN, CLASH = list("EVHAITBOC")
 Answer = defaultdict[str, list[str]]  # the texts for each code
 Files = list[tuple[str, str]]  # host and name; the user's own folder has the host ""
 
@@ -34,9 +36,13 @@ def pairs(answer: Answer, code: str) -> Files:
     return [(host, rest) for host, _, rest in (text.partition("\x1f") for text in answer[code])]
 
 
+def _problems(answer: Answer) -> list[str]:
+    return [*answer[FAILURE], *(text for _, text in pairs(answer, UNFIT)), *answer[VERDICT]]
+
+
 def check(answer: Answer, call: str) -> None:
-    if answer[FAILURE]:
-        raise errors.Error("\n".join(answer[FAILURE]), call)
+    if problems := _problems(answer):
+        raise errors.Error("\n".join(problems), call)
 
 
 def program() -> str:
@@ -45,30 +51,53 @@ def program() -> str:
     return _launch.own_program("pvm-run") or f"{os.path.dirname(daemon)}/pvm-run"
 
 
+class Options(NamedTuple):
+    """The user's."""
+
+    folder: str
+    is_copy: bool = False  # or else hosts get bare copies
+    same_path: bool = False
+    read_only: tuple[str, ...] = ()
+    per_host: tuple[str, ...] = ()
+
+    def words(self) -> list[str]:
+        return ["--calls", *["--named-only"] * (not self.is_copy),
+                *["--same-path"] * self.same_path,
+                *(word for path in self.read_only for word in ("--read-only", path)),
+                *(word for pattern in self.per_host for word in ("--per-host", pattern))]
+
+
+def is_waived(name: str, patterns: Iterable[str]) -> bool:
+    """As per_host_matches() of src/batch/run/options/per_host.h: a directory stands for all in it,
+    and a pattern without a slash matches at any depth."""
+    parts = name.split("/")
+    return any(fnmatchcase("/".join(parts[:index + 1]) if "/" in pattern else part, pattern)
+               for pattern in (os.path.normpath(each) for each in patterns)
+               for index, part in enumerate(parts))
+
+
 class Service:
-    def __init__(self, user: object, same_path: bool, read_only: list[str]) -> None:
-        """Takes the present state of the current folder."""
-        self.folder, self.same_path = os.getcwd(), same_path
+    def __init__(self, user: object, options: Options) -> None:
+        self.folder, self.options = options.folder or "/", options
         self.users = [user]
-        self.changed: set[str] = set()  # the hosts whose loss would lose files
-        self.came_back: Files = []  # from nodes that go, and not by move()
+        # The hosts whose loss would lose files: those with tasks, or with files that are open.
+        self.unfinished: set[str] = set()
         self.tasks: list[int] = []  # of pvm.spawn()
-        self.paths: dict[str, str] = {}  # of the folder, by host
+        self.paths: dict[str, str] = {}  # of the folder, by host; empty for a host with wd=
+        self.bare: set[str] = set()  # the hosts whose copies have begun empty
         self.lock = RLock()
         self._socket, theirs = socket.socketpair()
         self._socket.setblocking(True)  # despite socket.setdefaulttimeout()
         with theirs:
             self._process = subprocess.Popen(
-                [program(), "--folder-service", *["--same-path"] * same_path,
-                 *(word for path in read_only for word in ("--read-only", path)), "--"],
-                stdin=theirs.fileno(), stdout=theirs.fileno())
+                [program(), "--folder-service", *options.words(), "--"],
+                stdin=theirs.fileno(), stdout=theirs.fileno(), cwd=self.folder)
         try:
             check(answer := self._read(_TOO_OLD), "Executor")
         except BaseException:
             self._close()
             raise
         self.variable: bytes = os.fsencode(f"{_folder.VARIABLE}={answer[VALUE][0]}")
-        self.logs = [(self.folder, *pair) for pair in pairs(answer, LOG)]  # none or one
         _services.append(self)
 
     def _read(self, if_ended: str) -> Answer:
@@ -87,28 +116,32 @@ class Service:
             self._socket.shutdown(socket.SHUT_WR)  # a forked child may have the socket too
         self._process.wait()
 
-    def _exchange(self, *words: str) -> Answer:
+    def ask(self, *words: str) -> Answer:
         """Ctrl-C must not end this call, or the next one would get its answer."""
         with self.lock:
             with suppress(OSError):  # it may have left a last answer
                 self._socket.sendall(os.fsencode(" ".join(words)) + b"\0")
             return self._read(_ENDED)
 
-    def ask(self, *words: str) -> Answer:
-        answer = self._exchange(*words)
-        self.came_back += pairs(answer, BACK)
-        return answer
+    def is_waived(self, name: str) -> bool:
+        return bool(self.options.per_host) and is_waived(name, self.options.per_host)
+
+    def note_failure(self, user: object, text: str) -> None:
+        """shutdown() raises it."""
+        untold[user] = "\n".join(dict.fromkeys(filter(None, [untold.get(user), text])))
 
     def prepare(self, hosts: Iterable[str], call: str) -> None:
         """Makes the copies of these hosts, and notes their `paths`."""
         if new := [host for host in hosts if host not in self.paths]:
             answer = _session.interruptibly(lambda: self.ask("prepare", *new))
             self.paths.update(pairs(answer, HOST))
+            self.bare = self.bare.difference(new).union(answer[BARE])
             check(answer, call)
+            self.paths.update((host, "") for host in new if host not in self.paths)
 
     def move(self, verb: str) -> Answer:
         """For fetch, sync and end."""
-        return self._exchange(verb, "+", *self.changed)
+        return self.ask(verb, "+", *self.unfinished)
 
     def join(self, user: object) -> bool:
         """False if it has ended."""
@@ -119,7 +152,7 @@ class Service:
 
     def note_tasks(self, tids: list[int]) -> None:
         self.tasks += tids
-        self.changed.update(map(_session.host_name, tids))  # for all that we know
+        self.unfinished.update(map(_session.host_name, tids))
 
     def _has_tasks(self) -> bool:
         with suppress(errors.Error):
@@ -136,8 +169,11 @@ class Service:
                 self._bring_back("fetch", user)
 
     def _bring_back(self, verb: str, user: object) -> None:
-        if failures := self.move(verb)[FAILURE]:
-            untold[user] = "not all files of the copies have come back: " + "\n".join(failures)
+        answer = self.move(verb)
+        if answer[FAILURE]:
+            answer[FAILURE][0] = "not all files of the copies have come back: " + answer[FAILURE][0]
+        for problem in _problems(answer):
+            self.note_failure(user, problem)
 
     def abandon(self) -> None:
         """Before any task has started. Another thread may still wait for an answer."""

@@ -21,6 +21,7 @@ PYTHON_NAME = f"python{PYTHON}{sys.abiflags}"
 
 # Any Python can run this far. It prefers this copy of the package, if the host sees it. Opening
 # the folders that lead to the client's folder and to a script makes NFS look for new names.
+# A task that the folder service has placed stays there.
 # If the package or the version is missing, the client looks for it and tries again. So that start
 # ends with status 0, or `pvm why` would list a failed task. Only a script, run by main(), is not
 # tried again. A host's own package counts as missing if it was built for another libpvm3.
@@ -30,7 +31,10 @@ del sys.argv[:5]
 if wanted not in ("", "%d.%d" % sys.version_info[:2]):
     print("pvm-other-python %d.%d" % sys.version_info[:2])
     sys.exit()
-for path in [folder] + [word for word in sys.argv[:1] if word[:1] == "/"]:
+paths = [folder] + [word for word in sys.argv[:1] if word[:1] == "/"]
+if "PVMFOLDERHERE" in os.environ:
+    folder, paths = "", []
+for path in paths:
     for resolve in str, os.path.realpath:
         names = resolve(path).split("/")
         for count in range(len(names)):
@@ -252,12 +256,9 @@ def explain_failure(host: str, output: str) -> str:
 
 def _enter_folder(folders: str) -> None:
     import json
-    from ._stray_paths import Guard
     current, *names = json.loads(folders)
     _folder.adopt(names)
     _folder.enter(current)
-    if _folder.other_names:
-        Guard().screen("an argument", sys.argv[1:])
 
 
 def main(script: str, *args: str) -> None:

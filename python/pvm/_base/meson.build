@@ -2,8 +2,7 @@ foreach name : ['__init__.py', '_accounts.py', '_arrays.py', '_blob.py', '_host_
                 '_reasons.py',
                 '_imported.py', '_launch.py', '_lifetime.py', '_locks.py', '_logs.py',
                 '_memory.py', '_old_libc.py', '_process.py', '_regions.py', '_session.py',
-                '_folder.py', '_folder_service.py', '_path_events.py', '_stray_paths.py',
-                '_used_files.py']
+                '_folder.py', '_folder_service.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

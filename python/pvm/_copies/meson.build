@@ -1,4 +1,4 @@
-foreach name : ['__init__.py', '_folder_engine.py', '_missed_files.py']
+foreach name : ['__init__.py', '_folder_engine.py', '_copies.py', '_settling.py', '_stale.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

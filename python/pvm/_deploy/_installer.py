@@ -159,8 +159,9 @@ class Installer:
             if output := self.run(host, own, words):
                 self.note_failure(host, output)
 
-    def has_command(self, host: str) -> bool:
-        return bool(self._commands.get(host))
+    def command_of(self, host: str) -> str:
+        """That of its python=, or empty."""
+        return self._commands.get(host, "")
 
     def lacks_package(self, host: str) -> bool:
         return host in self._lacking

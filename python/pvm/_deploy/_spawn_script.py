@@ -37,7 +37,7 @@ def _has_special_host(hosts: list[lib.HostInfo]) -> bool:
     if new := [host for host in hosts if (_core.enrolment(), host.hi_tid) not in _surveyed]:
         with ThreadPoolExecutor(SURVEYS_AT_ONCE_MAX) as threads:
             list(threads.map(_survey, new) if new[1:] else map(_survey, new))
-    return any(_installer.lacks_package(host.hi_name) or _installer.has_command(host.hi_name)
+    return any(_installer.lacks_package(host.hi_name) or _installer.command_of(host.hi_name)
                for host in hosts)
 
 

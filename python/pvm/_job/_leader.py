@@ -172,6 +172,14 @@ class Item(Call):
 class JobEngine(Engine):
     leader: "Leader"
 
+    def origin_on(self, host: str) -> Origin:
+        origin = self.origin
+        assert origin.job_files
+        if host in origin.job_files.sharing_hosts or self.spawner.has_own_directory(host):
+            return origin
+        variables = [origin.job_files.address, *self.variables_for_record(host)]
+        return origin._replace(variables=origin.variables + variables, is_bare=True)
+
     def show(self, tag: int, content: Any) -> None:
         self.leader.tell_clients(tag, (content,))
 
@@ -233,7 +241,7 @@ class Leader:
             return
         self.firsts.append(batch.first)
         self.count += len(batch.items)
-        self.modules.add(batch.modules, batch.packages, batch.neighbours)
+        self.modules.add(batch.modules, batch.packages)
         self.modules.imported |= batch.setup.imported
         key = batch.function, self.modules.epoch
         function = self.functions.setdefault(key, Function(batch.name, *key))
@@ -312,7 +320,7 @@ class Leader:
             raise errors.Error(f"job {self.store.job!r} was ended by pvm.forget() or `pvm runs`")
 
     def lead(self, first: Batch) -> None:
-        self.modules.add(first.modules, first.packages, first.neighbours)
+        self.modules.add(first.modules, first.packages)
         self.modules.imported |= first.setup.imported
         self.engine.start((), self.store.job)
         try:

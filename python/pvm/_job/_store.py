@@ -52,7 +52,7 @@ class Batch(NamedTuple):
     packages: dict[str, Package] = {}  # by their folders; an old store lacks this and the rest
     helpers: dict[str, bytes] = {}
     values: dict[str, bytes] = {}
-    neighbours: dict[str, Neighbours] = {}  # by their folders
+    neighbours: dict[str, Neighbours] = {}  # only in the stores of earlier releases
     is_unordered: bool = False  # a later run finds it by its content, not by its place
     lineage: bytes = b""  # decides among those of equal content
 

@@ -1,4 +1,4 @@
-foreach name : ['__init__.py', '_leader.py', '_store.py']
+foreach name : ['__init__.py', '_files.py', '_leader.py', '_store.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

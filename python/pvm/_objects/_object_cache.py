@@ -232,7 +232,4 @@ def load(blob: int | bytes, is_private: bool, definitions: Definitions = ()) -> 
         content = _content(blob, is_private, None)
     else:
         content = bytearray(blob) if is_private else blob
-    value = load_with(definitions, parts_of(content))
-    if _folder.note_blob and not _loading.read:
-        _folder.note_blob(hash(blob), value)
-    return value
+    return load_with(definitions, parts_of(content))

@@ -87,7 +87,7 @@ class Call(Future[Any]):
     collect: Callable[["Call"], None] | None = None  # see Engine.collect()
     count = 1  # of its items
     is_borrowed = False  # another process has called this one's actor
-    continues_step = False  # an earlier call of its joblib loop or dask graph was submitted
+    submit_ns = 0  # since 1970; the call may rely on the files that were there by then
     logs_unread = False  # whether an exception is logged if the program never reads the future
     _unread: Any = None  # the finalizer that logs the exception
     failure: Failure | None = None  # in a RESULT that has succeeded

@@ -32,7 +32,7 @@ from .._admission._delays import DELAY_EVENTS, Delays
 from .._api import _protocol as p
 from .._api._failure import Failure, exception_of
 from .._api._starts import Starts
-from .._base import _blob, _host_marks, _launch
+from .._base import _blob, _folder, _host_marks, _launch
 from .._base._blob import SMALL_BYTES
 from .._base._locks import Lock
 from .._deploy._installer import Place, Installer
@@ -48,7 +48,6 @@ from ..task import Ended, how_ended
 from ._call import Call, describe_loss
 from ._cluster import Cluster
 from ._interrupts import Deadline, Interrupts
-from ._missing_packages import MissingPackages
 from ._mixed_pool import MixedPool
 from ._pending_calls import PendingCalls, futures_of
 from ._loop import Broken, Loop, explain_new_workers, log
@@ -59,7 +58,7 @@ from ._records import End, Host, State
 from ._results import LargeResults, lost_values
 from ._spawner import Event, Spawner
 from ._status import Home, RunStatus
-from ._verdicts import VOID_TAGS, Verdicts
+from ._verdicts import VOID_TAGS, MissingPackages, Verdicts
 
 COLLECT_S = 0.001
 RENEW_S = 0.5  # no event tells a mixed pool that a rescue has ended
@@ -119,7 +118,7 @@ class Engine(Loop):
         # The requester owns these.
         self._requests: SimpleQueue[partial[None] | None] = SimpleQueue()
         self._requester: threading.Thread | None = None
-        self._spawner = Spawner(self)
+        self.spawner = Spawner(self)
 
     # ---- for callers ----
 
@@ -288,7 +287,7 @@ class Engine(Loop):
             with suppress(errors.Error):
                 ended = how_ended(tid) if is_known else ended
             self.fail_later(call, errors.WorkerLost(describe_loss(call, host, ended), "submit"),
-                             host)
+                            host)
 
         def recover() -> None:
             label = call.label
@@ -310,7 +309,7 @@ class Engine(Loop):
             "submit"))
 
     def spawn(self, spawn: Spawn) -> None:
-        self.request(self._spawner.spawn, spawn)
+        self.request(self.spawner.spawn, spawn)
 
     def stop(self, tid: int, by_force: bool) -> None:
         if not by_force:
@@ -380,7 +379,7 @@ class Engine(Loop):
     def _make_requests(self) -> None:
         for make in iter(self._requests.get, None):
             make()
-        self._spawner.join()
+        self.spawner.join()
 
     def make_request(self, request: Request, channel: p.Channel, *args: object) -> None:
         try:
@@ -398,10 +397,17 @@ class Engine(Loop):
                 event()
 
     def origin_on(self, host: str) -> Origin:
+        """Blocks while the host gets its directory."""
         return self.origin
 
+    def variables_for_record(self, host: str) -> list[bytes]:
+        """A command of python= may start a container, which the recorder would break."""
+        words = self.installer.command_of(host).split()
+        is_plain = not words or (not words[1:] and os.path.basename(words[0]).startswith("python"))
+        return [f"{_folder.PAUSED if is_plain else _folder.UNWATCHED}=1".encode()]
+
     def set_up(self, spawn: Spawn, tids: list[int], place: Place, origin: Origin) -> None:
-        threads, origin = self._spawner.threads_on(spawn.host), origin._replace(variables=[])
+        threads, origin = self.spawner.threads_on(spawn.host), origin._replace(variables=[])
         self._remotes.update((tid, _Remote(place, {})) for tid in tids)
         self.pool.spawned(spawn._replace(size=len(tids)), tids)
         for tid in tids:
@@ -430,7 +436,7 @@ class Engine(Loop):
             self.installer.forget(name)
         self.pool.set_hosts(dict.fromkeys(self.hosts.values()))
         if new:
-            self.request(self._spawner.count_cpus, new)
+            self.request(self.spawner.count_cpus, new)
         elif self.pool.is_hopeless():
             self.give_up(self.pool.hosts[next(iter(self.hosts.values()))])
 

@@ -22,7 +22,7 @@ from ..task import write_output
 from ._call import Call, Handle
 
 if TYPE_CHECKING:
-    from .._copies._folder_engine import Copies
+    from .._copies._folder_engine import SyncedCopies
 
 log = logging.getLogger("pvm")
 running: set["Loop"] = set()
@@ -45,7 +45,7 @@ class Loop(ABC):
         self.failure: BaseException | None = None
         self.hosts: dict[int, str] = {}
         self.blobs: Sequence[object] = ()  # the initializer's, which each new worker needs
-        self.copies: Copies | None = None  # of the folder, if this process has made them
+        self.copies: SyncedCopies | None = None  # of the directory, if this process makes them
         self._known_names: set[str] = set()  # of all hosts that it has had
         self._host_lines: list[str] = []
         self._job: str | None = None

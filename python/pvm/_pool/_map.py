@@ -139,7 +139,7 @@ class Piece(Call):
 
     def __init__(self, owner: "Map", parts: Parts, index: int) -> None:
         super().__init__(owner.function, parts, owner.options, index)
-        self.owner = owner
+        self.owner, self.submit_ns = owner, owner.began_ns
         self.values: deque[Any] = deque()  # that have come and are not taken
         self.rest: list[Call] = []  # these take its place afterwards
         self.held_bytes = 0
@@ -232,7 +232,7 @@ class Map(Results):
         self.input = Input(packer, iterables, 1 if is_apart else chunksize)
         super().__init__((), self.input.total)
         self.engine, self.function, self.options = engine, function, options
-        self._is_abandoned = False
+        self._is_abandoned, self.began_ns = False, time.time_ns()
         self._buffersize = buffersize
         # A chunk cannot tell which of its items ended the worker, or ran for too long. And
         # max_tasks_per_child counts each item.

@@ -15,7 +15,6 @@ from .. import _core, errors
 from .._api import _protocol as p
 from .._base import _launch, _session
 from .._deploy._installer import Place, Unfit, is_local
-from .._worker import _own_folder
 from .._worker._origin import Origin, for_worker, without_secrets
 from ._cluster import Cluster
 from ._pool import Spawn
@@ -31,9 +30,8 @@ class Spawner:
     def __init__(self, engine: "Engine") -> None:
         self._engine, self._pool, self._installer = engine, engine.pool, engine.installer
         self._suppliers: list[threading.Thread] = []
-        self._compared: set[str] = set()  # the hosts whose folder was compared with the client's
         self._on_client: set[str] = set()  # the hosts on the client's computer
-        self._with_own_python: set[str] = set()  # the hosts that have python= or setup=
+        self._facts: dict[str, dict[str, Any]] = {}  # by host, from its daemon
         self._is_on_login_node = False  # one of them has slurm=
         self._task_cpus: dict[str, int] = {}  # by host: what a batch job gives each of its tasks
 
@@ -65,9 +63,7 @@ class Spawner:
                 if facts.get("policy") == "parts":
                     cpus[name] = 0
                     clusters[name] = Cluster(self._engine, host, tid, facts.get("size", 0))
-                self._with_own_python.discard(name)
-                if facts.get("python") or facts.get("setup"):
-                    self._with_own_python.add(name)
+                self._facts[name] = facts
                 if self._is_on_client(facts):
                     self._on_client.add(name)
                 given = os.getenv("SLURM_CPUS_PER_TASK", "")
@@ -105,22 +101,27 @@ class Spawner:
         except errors.Error as error:
             return partial(self._not_spawned, spawn, str(error))
 
+    def has_own_directory(self, host: str) -> bool:
+        """By wd= or PVM_WD."""
+        return bool(self._facts.get(host, {}).get("has_wd"))
+
     def _origin_for(self, host: str) -> Origin:
-        origin = self._engine.origin_on(host)._replace(keeps_packages=host in self._with_own_python)
+        facts = self._facts.get(host, {})
+        origin = self._engine.origin_on(host)._replace(
+            keeps_packages=bool(facts.get("python") or facts.get("setup")))
         return origin if is_local(host) else without_secrets(origin)
 
     def _spawn_in(self, channel: p.Channel, spawn: Spawn, place: Place) -> Event:
         name = spawn.host.name
         try:
-            if self._engine.copies:
-                self._engine.copies.prepare([name], "spawn")
+            origin = self._origin_for(name)
         except errors.Error as error:
             return partial(self._not_spawned, spawn, str(error))
         channel.check()
         needs = spawn.special.needs if spawn.special else None
-        origin = for_worker(self._origin_for(name), needs)
+        origin = for_worker(origin, needs)
         arguments = _launch.python_arguments("pvm.worker", _launch.DIALECT, home=place.home,
-                                             folder="" if origin.folder_names else origin.folder)
+                                             folder=origin.folder)
         unbound = [b"PVM_BIND=none"] if origin.needs else []  # the account divides a node
         demand = spawn.host.cluster.of_workers(needs).key if spawn.host.cluster else 0
         try:
@@ -130,23 +131,11 @@ class Spawner:
         except errors.Error as error:
             self._installer.doubt(name, place)
             return partial(self._not_spawned, spawn, f"{name}: {error}")
-        is_client = origin.pid == os.getpid()  # and no job's leader
-        if is_client and not (origin.folder_names or is_local(name) or name in self._compared):
-            self._compare_folders()
         return partial(self._engine.set_up, spawn, tids, place, origin)
 
     def threads_on(self, host: Host) -> int:
         """For each worker."""
         return max(host.cpus * self._task_cpus.get(host.name, 1) // max(host.wanted(), 1), 1)
-
-    def _compare_folders(self) -> None:
-        engine = self._engine
-        with engine.lock:
-            new = {tid: name for tid, name in engine.hosts.items()
-                   if self._pool.hosts[name].wanted() and name not in self._compared}
-            self._compared.update(new.values())
-        if warning := _own_folder.explain(engine.origin, new):
-            engine.warn(warning)
 
     def _not_spawned(self, spawn: Spawn, problem: str) -> None:
         self._engine.read_hosts()

@@ -1,6 +1,6 @@
 foreach name : ['__init__.py', '_actor.py', '_call.py', '_cluster.py', '_engine.py', '_health.py',
                 '_interrupts.py', '_items.py', '_lending.py', '_lineage.py', '_loop.py', '_map.py',
-                '_missing_packages.py', '_mixed_pool.py', '_pending_calls.py', '_records.py',
+                '_mixed_pool.py', '_pending_calls.py', '_records.py',
                 '_placement.py', '_pool.py', '_results.py', '_spawner.py', '_status.py',
                 '_verdicts.py']
   if python_installs

@@ -26,7 +26,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import cache, partial
-from importlib.machinery import ModuleSpec, SourceFileLoader
+from importlib.machinery import ExtensionFileLoader, ModuleSpec, SourceFileLoader
 from importlib.util import decode_source, spec_from_file_location
 from types import CodeType, ModuleType
 from typing import Any
@@ -36,12 +36,10 @@ from .._api import _hooks
 from .._api import _protocol as p
 from .._base import _folder, _logs
 from .._base._imported import find_on_host, is_installed, top_of
-from . import _compiled, _settings, _sources
-from ._data_watch import files_in
+from . import _settings, _sources
 from ._module_merge import note_import
-from ._modules import (FILES_MIB, Listing, folder_of, is_apart, may_read_neighbours, name_some,
-                       other_neighbours)
-from ._sources import Source, digest_of_file, imports
+from ._modules import FILES_MIB, Listing, folder_of, is_apart, name_some
+from ._sources import Source, digest_of_file, imports, mapped_files
 from ._versions import Comparison
 
 _Follower = Callable[[list[str]], bool]  # takes edited names; False if it wants no more
@@ -66,6 +64,7 @@ class _Loader(SourceFileLoader):
     def is_saved(self) -> bool:
         return False  # the first client tells that
 
+    @_folder.unrecorded
     def file_for_hook(self) -> str:
         if _sources.read_file(self.real_file) != self.source.text:  # there was no room before
             self.real_file = _copy_beside_links(self.path, self.source.text)
@@ -94,6 +93,55 @@ class _Loader(SourceFileLoader):
             note_import(module)
         for warning in self.source.warnings:
             _logs.warn_once(warning)
+
+
+def _own_libraries() -> set[str]:
+    system = ("/usr/", "/lib", *(os.path.realpath(prefix) + "/"
+                                 for prefix in (sys.prefix, sys.base_prefix)))
+    return {path for path in mapped_files() if not (path.startswith(system) or is_installed(path))}
+
+
+class _CompiledLoader(ExtensionFileLoader):
+    """Loads the client's build of an own compiled module.
+
+    `path` has the client's bytes, and `hosts` is the host's own build; either may be empty.
+    reject(problem) leaves the host out, and digest_at(path) asks for the digest
+    of a file of the client."""
+
+    name: str
+    path: str
+
+    def __init__(self, name: str, path: str, hosts: str, host: str,
+                 reject: Callable[[str], object], digest_at: Callable[[str], object]) -> None:
+        super().__init__(name, path)
+        self._hosts, self._host, self._digest_at = hosts, host, digest_at
+        self._reject = reject
+
+    def _create_clients(self, spec: ModuleSpec) -> ModuleType:
+        if not self.path:
+            raise ImportError("it is too large to send", path=self.path)
+        before = _own_libraries()
+        module = super().create_module(spec)
+        for path in sorted(_own_libraries() - before - {os.path.realpath(self.path)}):
+            if (clients := self._digest_at(path)) and clients != digest_of_file(path):
+                self._reject(f"{self.name} uses {path}, which on {self._host} is not the client's; "
+                             "copy it there, or into the directory of the package")
+        return module
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        try:
+            return self._create_clients(spec)
+        except ImportError as error:
+            if error.path != self.path:  # it has been loaded, and one of its imports has failed
+                raise
+            problem = f"the client's build of {self.name} does not run on {self._host} ({error})"
+        if not self._hosts:
+            raise ImportError(f"{problem}; build it there, or leave {self._host} out",
+                              name=self.name)
+        self._reject(f"{problem}, and {self._hosts} there may be outdated; if it is not, pass "
+                     f'per_host="{top_of(self.name)}"')
+        spec.origin = self.path = self._hosts
+        return super().create_module(spec)
 
 
 def _private_folder(size: int) -> str:
@@ -137,7 +185,7 @@ def _keep_new_files(root: str, hosts: str) -> None:
     """Moves them to their paths without `root`, and replaces no file. If the host lacks the folder
     `hosts`, those paths begin in the current folder."""
     import shutil
-    start = "" if os.access(hosts, os.W_OK) else "."
+    start = "" if _folder.is_in_copy(hosts) or os.access(hosts, os.W_OK) else "."
     for folder, _, names in os.walk(root):
         for file in [f"{folder}/{name}" for name in names]:
             if file in _sent or "__pycache__" in file or os.path.islink(file):
@@ -147,8 +195,10 @@ def _keep_new_files(root: str, hosts: str) -> None:
             except FileExistsError:
                 target += f".{os.getpid()}"
             shutil.move(file, target)
-            _logs.warn_once(f"calls have written into a private copy of {hosts}; those files were "
-                            f"moved on their host, such as to {os.path.abspath(target)}", hosts)
+            if not _folder.is_in_copy(os.path.abspath(target)):
+                _logs.warn_once(f"calls have written into a private copy of {hosts}; those files "
+                                f"were moved on their host, such as to {os.path.abspath(target)}",
+                                hosts)
 
 
 def _copy_beside_links(path: str, text: bytes) -> str:
@@ -210,16 +260,6 @@ class Importer:
             raise answer
         return answer
 
-    def client_has(self, path: str) -> bool:
-        return bool(self.ask_client("exists", path))
-
-    def equals_clients(self, path: str) -> bool:
-        if os.path.isdir(path):
-            listing = self.ask_client("listing", path)
-            equal = listing.equal_files(path, False, partial(self.ask_client, "digests", path))
-            return bool(equal) and equal == listing.files.keys() == files_in(path).keys()
-        return bool(digest_of_file(path) == self.ask_client("digests", "/", [path]).get(path))
-
     def changed_at(self, epoch: int) -> list[str]:
         """The imported modules that the client has in another version at that epoch."""
         if not self._digests:
@@ -229,6 +269,7 @@ class Importer:
             _logs.warn_once(warning)
         return list(names)
 
+    @_folder.unrecorded
     def move_to(self, epoch: int) -> None:
         """Also takes the client's edits of data files."""
         for key, (since, follower) in list(self._followers.items()):
@@ -286,8 +327,8 @@ class Importer:
         elif package in self._packages and place.startswith(self._packages[package][1]):
             raise ModuleNotFoundError(f"No module named {name!r}", name=name)
         elif is_file and os.path.dirname(place.removesuffix("/__init__.py")) in self._own_path:
-            _logs.warn_once(f"calls on {self.host} import {place}, which the client lacks; if it "
-                            "is left over, remove it there")
+            self.reject(f"a call has imported {place} on {self.host}, which your computer lacks; "
+                        "remove it there")
 
     def _added_folder(self, place: str) -> str:
         """The entry that a call has added to sys.path, if the module lies there."""
@@ -319,14 +360,11 @@ class Importer:
         elif local and local.origin and (package or not (os.path.exists(path) or
                                                          is_installed(local.origin))):
             path = local.origin
-        is_at_home = self.is_with_client or _folder.is_in_copy(path)
-        if may_read_neighbours(name, source) and not is_at_home:
-            self._compare_neighbours(path, source)
+        is_at_home = self.is_with_client or (_folder.is_in_copy(path) and not _folder.is_bare)
         depth = min(name.count(".") + (1 if source.is_package else 0), 9)
-        if (depth and path != _folder.into_copy(source.path) and b"__file__" in source.text and
+        if (depth and source.is_python and _folder.COPY in os.environ and
                 re.search((_GOES_UP % {"n": depth}).encode(), source.text)):
-            _logs.warn_once(f"{name} seems to look above its package, which on {self.host} lies in "
-                            "another folder; pass that path as an argument, and copy the files")
+            path = _folder.into_copy(source.path)  # where the files that it misses are judged
         loader: Any = (self._compiled_loader(name, source, path, added) if source.is_compiled else
                        self._text_loader(name, source, path, is_at_home))
         return spec_from_file_location(name, loader.path, loader=loader,
@@ -340,30 +378,26 @@ class Importer:
             with suppress(ImportError, OSError):  # a host without room can still import
                 copy = _copy_beside_links(path, source.text)
             if not is_at_home:
-                self._warn_if_written_here(name, path, source)
+                self._refuse_if_written_here(name, path, source)
         hosts = _hooks.hosts_loader(name, [path, copy])
         rest, readings = re.subn(_READS_ITSELF, b"", source.text)
-        if copy == path or is_at_home:
-            pass
-        elif b"__file__" in rest and re.search(_TAKES_PATH_APART, rest):
-            _logs.warn_once(f"{name} uses __file__, which on {self.host} names an old or missing "
-                            f"{path}; if it reads that file, copy it there")
-        elif readings or not source.is_package:
+        needs_place = is_at_home or (b"__file__" in rest and re.search(_TAKES_PATH_APART, rest))
+        if not needs_place and (readings or not source.is_package):
             path = copy
         return _Loader(name, path, source, copy, hosts)
 
-    def _warn_if_written_here(self, name: str, path: str, source: Source) -> None:
+    def _refuse_if_written_here(self, name: str, path: str, source: Source) -> None:
         with suppress(OSError):
             if (path not in _sent and os.stat(path).st_ctime > self._began_s and
                     digest_of_file(path) != self.ask_client(
                         "digests", "/", [source.path]).get(source.path)):
-                _logs.warn_once(f"{path} was written on {self.host}, but calls there import the "
-                                f"client's {name}; pass its values as arguments")
+                self.reject(f"{path} was written on {self.host}, but calls there would import the "
+                            f"client's {name}; pass its values as arguments")
 
     # ---- modules that are not Python's text ----
 
     def _compiled_loader(self, name: str, source: Source, near: str,
-                         added: str) -> _compiled.Loader:
+                         added: str) -> _CompiledLoader:
         """A file `near` the rest of its package finds the libraries there."""
         equal = next((path for path in (near, _folder.into_copy(source.path))
                       if digest_of_file(path) == source.digest), "")
@@ -372,15 +406,19 @@ class Importer:
         specs = (_sources.find_in(name, [os.path.dirname(path)]) for path in (source.path, near))
         hosts = next((spec.origin for spec in specs if spec and spec.origin and
                       spec.origin != equal and source._replace(path=spec.origin).is_compiled), "")
-        return _compiled.Loader(name, equal, hosts, self.host,
-                                lambda path: self.ask_client("digests", "/", [path]).get(path))
+        return _CompiledLoader(name, equal, hosts, self.host, partial(self._reject_for, name),
+                               lambda path: self.ask_client("digests", "/", [path]).get(path))
+
+    def _reject_for(self, module: str, problem: str) -> None:
+        if not self.versions.is_waived(top_of(module)):
+            self.reject(problem)
 
     def _spec_by_hosts_finder(self, name: str, source: Source) -> ModuleSpec | None:
         """For a file that only an import hook can load, or a .pyc without its text."""
         spec = find_on_host(name, imports.names_of(name.rpartition(".")[0]).get("__path__"))
         if spec and digest_of_file(spec.origin or "") != source.digest:
-            _logs.warn_once(f"{source.path} cannot be sent, and {self.host} has another {name}; "
-                            "copy the file there")
+            self.reject(f"{source.path} cannot be sent, and {self.host} has another {name}; copy "
+                        "the file there")
         return spec
 
     # ---- data files ----
@@ -404,11 +442,10 @@ class Importer:
         return [name for name in names if name not in equal and
                 (name in files or os.path.exists(os.path.join(folder, name)))]
 
-    def _warn_of_edits(self, folder: str, clients: str, names: list[str]) -> bool:
+    def _refuse_edits(self, folder: str, clients: str, names: list[str]) -> bool:
         if names := self._unequal_edits(folder, clients, names):
-            _logs.warn_once(f"the client has changed {name_some(names)} in {clients}, but calls "
-                            f"on {self.host} keep using the files of that host; make a new "
-                            "executor, which brings the client's")
+            self.reject(f"the client has changed {name_some(names)} in {clients}, but {self.host} "
+                        "has the old files; create a new executor, which brings the client's")
         return not names
 
     def _repeat_edits(self, folder: str, clients: str, names: list[str]) -> bool:
@@ -421,29 +458,9 @@ class Importer:
         _write_files(folder, contents)
         return True
 
-    def _compare_neighbours(self, path: str, source: Source) -> None:
-        folder, serial = os.path.dirname(path), self._watch(folder_of(source))
-        clients = self.ask_client("neighbours", folder_of(source))
-
-        def warn(names: list[str]) -> bool:
-            if names:
-                _logs.warn_once(
-                    f"{os.path.basename(path)} uses __file__, and on {self.host} these files of "
-                    f"{folder} are missing or not the client's: {name_some(names)}; if it reads "
-                    "them, copy them there, or make it a package, whose files are sent")
-            return not names
-
-        def follow(names: list[str]) -> bool:
-            """Other new files are probably the client's results."""
-            names = [name for name in names if name in clients.listing.files or
-                     os.fsencode(os.path.basename(name)) in source.text]
-            return not names or warn(self._unequal_edits(folder, folder_of(source), names))
-
-        warn(other_neighbours(folder, clients, source.text))
-        self._follow(folder_of(source), path, serial, follow)
-
     def _folder_with_data(self, package: str, clients: str, others: list[str]) -> str:
-        if _folder.is_in_copy(own := _folder.into_copy(clients)) and os.path.isdir(own):
+        own = _folder.into_copy(clients)
+        if _folder.is_in_copy(own) and not _folder.is_bare and os.path.isdir(own):
             return own
         serial, listing = self._watch(clients), self.ask_client("listing", clients)
         found: dict[str, str] = {}
@@ -452,7 +469,7 @@ class Importer:
                                         partial(self.ask_client, "digests", clients))
             if len(equal) == len(listing.files):
                 self._follow(clients, package, serial,
-                             partial(self._warn_of_edits, folder, clients))
+                             partial(self._refuse_edits, folder, clients))
                 return str(folder)
             found.update((name, os.path.abspath(os.path.join(folder, name))) for name in equal)
         contents = self.ask_client("package", clients).contents
@@ -460,9 +477,8 @@ class Importer:
         _write_files(folder, contents)
         for name in listing.files.keys() - contents.keys():
             path = _make_path(folder, name)
-            if name in found:
-                os.symlink(found[name], path)
-            else:
+            os.symlink(found.get(name, os.path.join(own, name)), path)  # or its use fails
+            if name not in found:
                 _warn_of_size(clients, name)
         self._follow(clients, package, serial, partial(self._repeat_edits, folder, clients))
         return folder

@@ -12,14 +12,15 @@ import math
 import pickle
 import re
 import zlib
+from array import array
 from collections import OrderedDict, defaultdict, deque
 from contextlib import suppress
 from functools import lru_cache
 from types import FunctionType, ModuleType, SimpleNamespace
 from typing import Any
 
+from .. import errors
 from .._api._pickling import ATOMS, PROTOCOL, contents_of, resolve_imports
-from .._base import _logs
 from .._base._arrays import is_array
 from .._base._imported import top_of
 from ._module_objects import may_have_state
@@ -142,6 +143,11 @@ def note_import(module: ModuleType) -> None:
                     set_mark(value, mark_of(value))
 
 
+def note_replaced(key: str) -> None:
+    """The client has put another object under that name: _settings.py."""
+    _imported.pop(key, None)
+
+
 def find(key: str) -> object:
     """Returns _MISSING if this process has none under the key."""
     title, _, name = key.partition(":")
@@ -238,6 +244,8 @@ def _overwrite(own: Any, copy: Any) -> bool:
         if not own.flags.writeable or (own.shape, own.dtype) != (copy.shape, copy.dtype):
             return False
         own[...] = copy
+    elif isinstance(own, array) and own.typecode == copy.typecode:
+        own[:] = copy
     elif isinstance(own, (dict, set, list, deque, bytearray)):
         _refill(own, copy)
         getattr(own, "__dict__", {}).update(getattr(copy, "__dict__", {}))
@@ -263,8 +271,8 @@ def adopt(key: str, copy: object, parts: list[object]) -> tuple[object, list[obj
     before = mark if key == "sys:path" else last_mark(own)
     set_mark(own, mark)
     if (value := merger.merge(own, copy, before, mark)) is not own:
-        _logs.warn(f"{key.replace(':', '.')} differs in the client, and its content cannot be "
-                   "written into the worker's, so the module does not see it; set it in the "
-                   "initializer")
+        raise errors.BadType(f"{key.replace(':', '.')} differs in the client, and its content "
+                             "cannot be written into the worker's; set it in the initializer",
+                             "submit")
     _lent[key] = merger.lent
     return value, [merger.places.get(id(part), part) for part in parts]

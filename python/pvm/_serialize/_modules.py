@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from .._base import _session
 from . import _sources
-from ._data_watch import DataWatch, Files, data_in, files_in
+from ._data_watch import DataWatch, Files, files_in
 from ._patches import notebook_shell
 from ._saves import Saves
 from ._sources import Source, Version, at_epoch, digest_of_file, imports
@@ -66,15 +66,14 @@ class Package(NamedTuple):
 
 
 class Neighbours(NamedTuple):
-    """The data files in and below the folder of a single module. They do not travel: the folder
-    may be a whole home, and what the module writes there must stay."""
+    """Only the stores of earlier releases have these."""
 
     listing: Listing
-    digests: dict[str, bytes]  # of the smallest files; the others count by their sizes
+    digests: dict[str, bytes]
 
 
-def list_files(folder: str, find: Callable[[str], Files] = files_in) -> Listing:
-    return Listing(os.stat(folder).st_ino if os.path.isdir(folder) else 0, find(folder))
+def list_files(folder: str) -> Listing:
+    return Listing(os.stat(folder).st_ino if os.path.isdir(folder) else 0, files_in(folder))
 
 
 def _smallest(listing: Listing) -> Iterator[str]:
@@ -92,11 +91,6 @@ def read_package(folder: str, only: Iterable[str] | None = None) -> Package:
     return Package(listing, contents)
 
 
-def may_read_neighbours(name: str, source: Source) -> bool:
-    return (source.is_python and not source.is_package and "." not in name and
-            b"__file__" in source.text)
-
-
 def name_some(names: list[str]) -> str:
     rest = len(names) - NAMED_FILES
     return ", ".join(names[:NAMED_FILES]) + (f" and {rest:,} more" if rest > 0 else "")
@@ -104,24 +98,6 @@ def name_some(names: list[str]) -> str:
 
 def digests_in(folder: str, names: Iterable[str]) -> dict[str, bytes]:
     return {name: digest_of_file(os.path.join(folder, name)) for name in names}
-
-
-def read_neighbours(folder: str) -> Neighbours:
-    listing = list_files(folder, data_in)
-    return Neighbours(listing, digests_in(folder, _smallest(listing)))
-
-
-def other_neighbours(folder: str, clients: Neighbours, text: bytes) -> list[str]:
-    """The files in which `folder` differs from the client's; first those that the module's `text`
-    names."""
-    def is_named(name: str) -> bool:
-        return os.fsencode(os.path.basename(name)) in text
-
-    listing, digests = clients
-    names = listing.files.keys() - listing.equal_files(folder, False, lambda _: digests)
-    if listing.inode:
-        names.update(filter(is_named, data_in(folder).keys() - listing.files.keys()))
-    return sorted(names, key=lambda name: (not is_named(name), name))
 
 
 def folder_of(source: Source) -> str:
@@ -146,10 +122,8 @@ def _is_being_imported(name: str) -> bool:
 class Modules:
     # The questions about files.
     listing: Callable[..., Listing] = staticmethod(list_files)
-    neighbours: Callable[..., Neighbours] = staticmethod(read_neighbours)
     package: Callable[..., Package] = staticmethod(read_package)
     digests: Callable[..., object] = staticmethod(digests_in)
-    exists: Callable[..., bool] = staticmethod(os.path.lexists)
 
     def __init__(self, follows_saves: bool) -> None:
         self._first_epoch, self._follows_saves = imports.epoch(), follows_saves
@@ -260,10 +234,8 @@ class StoredModules(Modules):
         self.imported: set[str] = set()
         self._history: dict[str, list[tuple[int, Source]]] = {}
         self._packages: dict[str, Package] = {}
-        self._neighbours: dict[str, Neighbours] = {}
 
-    def add(self, sources: Mapping[str, Any], packages: Mapping[str, Package],
-            neighbours: Mapping[str, Neighbours]) -> None:
+    def add(self, sources: Mapping[str, Any], packages: Mapping[str, Package]) -> None:
         """Takes a batch's modules and files. An old store has only three fields of a Source."""
         if sources:
             self.epoch += 1
@@ -275,7 +247,6 @@ class StoredModules(Modules):
                     "job",))
             self._history.setdefault(name, []).append((self.epoch, source))
         self._packages.update(packages)
-        self._neighbours.update(neighbours)
 
     def source(self, name: str, epoch: int | None, folder: str, *_: object) -> Source | bool:
         history = [pair for pair in self._history.get(name, ()) if pair[1].path.startswith(folder)]
@@ -291,9 +262,6 @@ class StoredModules(Modules):
         from hashlib import sha256
         contents = self.package(folder).contents
         return {name: sha256(contents[name]).digest() for name in names if name in contents}
-
-    def neighbours(self, folder: str) -> Neighbours:
-        return self._neighbours.get(folder) or Neighbours(_NO_FILES, {})
 
     def is_imported(self, module: str) -> bool:
         return module in self.imported

@@ -166,8 +166,6 @@ class RemoteMain:
             value, objects = _of_module(variable, unpickler) if ":" in name else unpickler.load()
             if name == "__file__" and isinstance(value, str):
                 value = _folder.into_copy(value)
-            if _folder.screen and name not in self.initialized:
-                _folder.screen(f"the global {name.replace(':', '.')}", value)
             loaded = self._loaded[name] = _Loaded(stamp, value, objects, uses, content)
             self.changes += 1
             if isinstance(value, _settings.Settings):

@@ -15,6 +15,7 @@ import importlib
 import os
 import pickle
 import sys
+from array import array
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from types import CodeType, FunctionType, ModuleType
@@ -26,6 +27,7 @@ from .._api._module_state import ABSENT, DICTS, Change, State, Step, Trail, attr
 from .._api._pickling import ATOMS, Reduced
 from .._base._arrays import is_array
 from .._base._locks import RLock
+from ._module_merge import note_replaced
 from ._sources import imports
 
 SUFFIX = ".*"  # behind the name of a module, for the name of its Settings among the globals
@@ -115,11 +117,14 @@ def _made_on_demand(code: CodeType | None) -> set[str]:
 
 
 def _stored_in(code: CodeType | None) -> set[str]:
-    """The globals and attributes that the code's functions set, apart from constructors."""
+    """The globals and attributes that the code's functions set, apart from constructors. A method
+    may be a cached_property."""
     import dis
-    return {step.argval for inner in (list(_codes_in(code))[1:] if code else ())
-            for step in dis.get_instructions(inner)
-            if step.opname in ("STORE_GLOBAL", "STORE_ATTR") and "_init_" not in inner.co_name}
+    functions = [inner for inner in (list(_codes_in(code))[1:] if code else ())
+                 if "_init_" not in inner.co_name]
+    return {inner.co_name for inner in functions if "." in inner.co_qualname}.union(
+        step.argval for inner in functions for step in dis.get_instructions(inner)
+        if step.opname in ("STORE_GLOBAL", "STORE_ATTR"))
 
 
 def _changed_literals(code: CodeType | None, names: dict[str, Any]) -> Iterator[str]:
@@ -132,7 +137,7 @@ def _changed_literals(code: CodeType | None, names: dict[str, Any]) -> Iterator[
                 load.opname in ("LOAD_CONST", "LOAD_SMALL_INT") and not store.is_jump_target and
                 type(load.argval) in ATOMS and not store.argval.startswith("__")):
             value = names.get(store.argval, load.argval)
-            if type(value) is not type(load.argval) or value != load.argval:
+            if type(value) not in ATOMS or repr(value) != repr(load.argval):
                 yield store.argval
 
 
@@ -146,7 +151,7 @@ def _changed_unseen(state: State, script: list[tuple[CodeType, int]]) -> dict[Tr
     used = {step.argval for step in steps
             if step.opname in ("LOAD_ATTR", "LOAD_METHOD", "LOAD_NAME", "LOAD_GLOBAL")}
     names, module = attributes_of(state.module), state.module.__name__
-    trails = [(name,) for name in _changed_literals(_code_of(module), names)]
+    trails: list[tuple[str, ...]] = [(name,) for name in _changed_literals(_code_of(module), names)]
     trails += [(name,) for name in stored & names.keys()]
     changes: dict[Trail, Change] = {}
     for name in sorted(used & names.keys()):
@@ -312,6 +317,8 @@ def _refill(own: Any, value: Any) -> bool:
     elif isinstance(own, (dict, set)):
         own.clear()
         own.update(value)
+    elif isinstance(own, array):
+        own[:] = value
     elif hasattr(own, "extend") and hasattr(own, "clear"):
         own.clear()
         own.extend(value)
@@ -336,6 +343,8 @@ def _assign(module: str, stage: int, assignment: Assignment) -> None:
     is_item, key = trail[-1]
     if action == REFILL and _refill(owner[key] if is_item else getattr(owner, key, None), value):
         return
+    if len(trail) == 1:
+        note_replaced(f"{module}:{key}")
     if isinstance(owner, type) and action == REMOVE:
         with suppress(AttributeError):
             type.__delattr__(owner, key)

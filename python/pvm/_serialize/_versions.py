@@ -136,7 +136,7 @@ class Comparison:
         self.waivers: Sequence[str] = ()  # patterns for the names of packages
         self._others: dict[str, list[Distribution]] = {}  # by the folder that they lie in
 
-    def _is_waived(self, *names: str) -> bool:
+    def is_waived(self, *names: str) -> bool:
         return any(fnmatchcase(name, pattern) for name in names for pattern in self.waivers)
 
     def check(self, module: str, file: str) -> str:
@@ -151,7 +151,7 @@ class Comparison:
                   if is_beside_venv else "send your environment with ship=True")
         for other in self._others[folder]:
             if (module != "cloudpickle" and _has_module(other, module) and  # PVM imports that one
-                    not self._is_waived(other.name, top_of(module)) and
+                    not self.is_waived(other.name, top_of(module)) and
                     (_is_import_by_user() or self._is_imported(module))):
                 return (f"{self._host} has {other.name} {other.version}, but your program was "
                         f"started with {self._clients[other.name]}; {remedy}, install the same "

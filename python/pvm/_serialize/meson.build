@@ -1,4 +1,4 @@
-foreach name : ['__init__.py', '_by_value.py', '_code.py', '_compiled.py', '_data_watch.py',
+foreach name : ['__init__.py', '_by_value.py', '_code.py', '_data_watch.py',
                 '_importer.py', '_module_merge.py', '_module_objects.py',
                 '_modules.py', '_object_refs.py', '_patches.py', '_reachable_code.py',
                 '_reducers.py', '_remote_main.py', '_script.py', '_sharing.py', '_sources.py',

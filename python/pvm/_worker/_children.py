@@ -15,6 +15,7 @@ from .._base import _folder, _launch
 from .._base._imported import on_import
 from .._serialize import _remote_main
 from .._serialize._importer import Importer
+from ._uses import hide_imports
 from ._origin import SUBPROCESS_VARIABLE, Origin
 
 # A child that multiprocessing has started as a new interpreter runs this first.
@@ -40,6 +41,7 @@ class SubprocessImporter(Importer):
     def __init__(self, worker: int, *arguments: Any) -> None:
         super().__init__(*arguments)
         self._worker = worker
+        hide_imports()
         if _folder.top():
             _folder.adopt(())
 
@@ -136,9 +138,7 @@ def resume(script: bytes, folder_names: list[str], *arguments: Any) -> None:
     _serve_pools(importer)
     _folder.other_names[:] = folder_names
     _remote_main.install(script)
-    if folder_names:
-        from .._base._stray_paths import Guard
-        Guard(importer.equals_clients, importer.client_has)
+    hide_imports()
 
 
 def adapt(origin: Origin, index: int, importer: Importer) -> None:

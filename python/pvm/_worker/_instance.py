@@ -6,7 +6,6 @@ from collections.abc import Iterable
 from typing import Any
 
 from .. import errors, lib
-from .._base import _folder
 from .._serialize._remote_main import Variable, remote_main
 
 _objects: list[object] = []
@@ -16,8 +15,6 @@ begun = 0  # calls of its methods
 def make(kind: type, /, *args: Any, **kwargs: Any) -> int:
     """Returns the worker's tid."""
     remote_main.keep_for(kind.__name__)
-    if _folder.screen:
-        _folder.screen("the actor", (args, kwargs))
     _objects.append(kind(*args, **kwargs))
     return lib.mytid()
 
@@ -34,8 +31,6 @@ def call_packed(name: str, variables: Iterable[Variable], data: bytes) -> Any:
     """For the arguments of a borrower (_lending.py), who has stamped the globals anew."""
     remote_main.install(variable for variable in variables if not remote_main.keeps(variable))
     args, kwargs = pickle.loads(data)
-    if _folder.screen:
-        _folder.screen("an argument", (args, kwargs))
     return call(name, *args, **kwargs)
 
 

@@ -29,6 +29,16 @@ _SEARCH_PATHS = b"PYTHONPATH", b"LD_LIBRARY_PATH"
 Variables = dict[bytes, bytes]
 
 
+class JobFiles(NamedTuple):
+    """The facts of the user's files for a job's workers, since no service outlives her script."""
+
+    address: bytes  # the variable for a host that may lack them
+    sharing_hosts: frozenset[str]
+    names: frozenset[str]  # in her directory
+    home: str
+    home_names: frozenset[str]
+
+
 class Origin(NamedTuple):
     variables: list[bytes]  # NAME=value, for the spawn
     computer: bytes
@@ -45,11 +55,10 @@ class Origin(NamedTuple):
     start_method: str | None
     needs: Needs | None = None  # of each worker
     allowance: bytes = b""  # its affinity and cgroups
-    folder_remedy: str = ""  # for a host that does not share the folder
     folder_names: tuple[str, ...] = ()  # if a folder follows the workers: _folder.names_of() it
-    top: str = ""  # unused, but stored jobs have the fields in this order
-    is_watched: bool = False  # see _folder.py
-    result_log: tuple[str, str, str] | None = None  # a _result_log.Log
+    is_watched: bool = False  # see _folder.py, also for the next
+    is_bare: bool = False
+    job_files: JobFiles | None = None
     per_host: tuple[str, ...] = ()
     keeps_packages: bool = False  # the user has chosen the host's Python, by python= or setup=
 
@@ -136,15 +145,6 @@ def is_here(origin: Origin) -> bool:
     return origin.computer == this_computer()
 
 
-def missing_folder(origin: Origin, host: str) -> str:
-    """A sentence for the user if this process could not enter the client's folder."""
-    with suppress(OSError):
-        if not origin.folder or os.path.samefile(_folder.into_copy(origin.folder), "."):
-            return ""
-    return (f"{host} has no directory {origin.folder}, so its calls run in "
-            f"{_launch.current_folder()}. {origin.folder_remedy}")
-
-
 def enter_allowance(origin: Origin) -> tuple[bytes, str]:
     """Returns the allowance that holds here, and what of it cannot be kept. A compute node has that
     of its job. Call it before threads are started."""
@@ -153,14 +153,14 @@ def enter_allowance(origin: Origin) -> tuple[bytes, str]:
 
 
 def _enter_folder(origin: Origin) -> None:
-    _folder.is_watched = origin.is_watched
     _folder.adopt(origin.folder_names)
     _folder.enter(origin.folder)
 
 
 def adopt_settings(origin: Origin) -> None:
     """Must run before threads are started, since each thread has a priority of its own."""
-    if origin.folder_names:
+    _folder.is_watched, _folder.is_bare = origin.is_watched, origin.is_bare
+    if origin.folder_names and _folder.top():
         _enter_folder(origin)
     sys.argv = [*map(_folder.into_copy, origin.argv[:1]), *origin.argv[1:]]
     main = sys.modules["__main__"] = type(sys)("__main__")  # without the names of the bootstrap

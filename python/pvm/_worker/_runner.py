@@ -99,8 +99,6 @@ def _initialize(code: Code) -> None:
     before = {variable.name: names[variable.name] for variable in code.variables
               if variable.name in names}
     prints, others = _fingerprints(before) if before else {}, names.keys() - before.keys()
-    if _folder.screen:
-        _folder.screen("the initializer", initializer)
     initializer()
     while remote_main.after_initializer:
         remote_main.after_initializer.pop()()
@@ -123,7 +121,7 @@ class Runner:
     def __init__(self, channel: Any, setup: p.Setup, host: str) -> None:
         self.channel, self.setup = channel, setup
         self.place = f"in task t{channel.tid:x} on {host}"
-        self.make_function: Callable[[bytes, int], Function] = Function
+        self.report: Callable[[int], object] = int  # on a call's files, ahead of its values
         self._functions: dict[int, Function] = {}
         self._chunk: _Chunk | None = None  # while it runs
         self._is_initialized = False
@@ -136,7 +134,7 @@ class Runner:
     def take_function(self, parts: Parts) -> None:
         """Takes the parts of a FUNCTION."""
         key, epoch, old_keys = pickle.loads(parts[0])
-        self._functions[key] = self.make_function(bytes(parts[1]), epoch)
+        self._functions[key] = Function(bytes(parts[1]), epoch)
         for key in old_keys:
             del self._functions[key]
 
@@ -233,7 +231,9 @@ class Runner:
             count = 0
             while _pop(chunk.items.pop) is not None:
                 count += 1
-            self.channel.tell(p.CUT, chunk.number, chunk.values.copy(), count)
+            values = chunk.values.copy()
+            self.report(chunk.number)
+            self.channel.tell(p.CUT, chunk.number, values, count)
 
 
 def _pop(take: Callable[[], Any]) -> Any:

@@ -1,6 +1,5 @@
 foreach name : ['__init__.py', '_children.py', '_instance.py', '_needs.py', '_origin.py',
-                '_eviction.py', '_in_copy.py', '_own_folder.py', '_result_log.py',
-                '_runner.py']
+                '_eviction.py', '_in_copy.py', '_in_job.py', '_runner.py', '_uses.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

@@ -42,6 +42,7 @@
  * unasked.
  *
  *     prepare HOSTS  makes their copies now; with --tasks it also gives the last FOLDER_VALUE
+ *     share HOSTS    gives a FOLDER_PLACE for those that share the folder, and makes no copy
  *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
  *     changes        names what a sync would move
  *     edits          the same only for the folder itself; both imply --no-edits
@@ -133,7 +134,7 @@ enum folder_answer {
 enum folder_watching { FOLDER_WATCHES_NONE, FOLDER_WATCHES_COPIES, FOLDER_WATCHES_ALL };
 
 struct folder_address {
-    int tid;      /* of the service; or of the worker of |job|, which starts one */
+    int tid;      /* of the service, or of the worker of |job|; 0 = none, for Python's job= */
     uint64_t job; /* 0 = none */
     bool has_same_path;
     bool is_named_only;

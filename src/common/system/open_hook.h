@@ -36,6 +36,7 @@
 #define OPEN_HOOK_ASAN_OPTION "verify_asan_link_order=0"
 /* The library's `bool (bool is_paused)`, for the calling thread. It returns the old state. */
 #define OPEN_HOOK_PAUSE "pvm_opens_pause"
+#define OPEN_HOOK_PAUSED "PVMFOLDERPAUSED" /* with it, the first thread begins paused */
 
 extern const bool open_hook_exists;
 

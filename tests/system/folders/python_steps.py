@@ -2,14 +2,13 @@
 """python_steps.py SEED...: the client of test_python_folders.py, which runs and judges its cases.
 
 A case has a drawn folder, and steps with a sync between them. A step is some lines of sh, each of
-which reads a few files and changes others. Every case uses each of the WAYS. The oracle runs the
+which reads a few files and changes others. A case uses each of the WAYS. The oracle runs the
 same lines one after the other in a twin of the folder.
 
-- Outputs and files equal the oracle's, without a warning. If a host is lost with changes, there is
-  an error.
-- If a sync is left out, the files that it would have moved are *unsynced*. A line that reads such a
-  file may print another output. A line that changes one may leave other files, and the next sync
-  may fail for two writers. A warning then names an unsynced file, and no file is named twice.
+- Outputs and files equal the oracle's, without a warning. If a host is lost with the changes of a
+  task, there is an error.
+- If a sync is left out, a line may instead raise an error that names sync_folder() or the file. The
+  case ends there. Such cases spawn no tasks, whose files move only at a sync.
 - Nothing is destroyed: each file of the user's folder that a copy replaces is kept. A lost host's
   files lie where the error says."""
 import collections
@@ -40,6 +39,7 @@ CHANGES = ["echo {word} >{name}", "echo {word} >>{name}", "rm -f {name}", ": >{n
            "rm -f {name}; mkdir {name}; echo {word} >{name}/part",
            "echo {word} >{word}; mv {word} {name}", "echo {word} >{word}; rm {word}"]
 Line = collections.namedtuple("Line", "way host text name word reads", defaults=["", "", ()])
+REFUSAL = r"sync_folder\(\)|has also written|per_host="
 HOME = pathlib.Path.home()
 
 
@@ -72,11 +72,6 @@ def users_part(tree):
     return {name: entry for name, entry in tree.items() if not name.startswith(REPLACED)}
 
 
-def belongs_to(path, names):
-    """Whether the path is one of the names, lies below one, or is another writer's version."""
-    return any(lies_in(re.sub(r"\.(job|earlier)[-\d]+", "", path), name) for name in names)
-
-
 class Case:
     def __init__(self, seed):
         self.draw = draw = random.Random(seed)
@@ -86,11 +81,7 @@ class Case:
         self.twin = self.folder.with_name("twin")
         self.own = pathlib.Path(f"{HOME}/north{self.folder}")  # north has it at that path
         self.kept = set()  # the contents that copies have replaced
-        self.written = set()  # the names that lines have changed since the last sync
-        self.unsynced = set()
-        self.spoilt = set()  # the names that were written by a line that changed an unsynced file
-        self.suspects = set()  # the unsynced names that explain the first difference
-        self.is_equal, self.left_out = True, 0
+        self.left_out = 0  # syncs
         tree = {name: Entry("file", f"first {name}\n") for name in draw.sample(NAMES, 7)}
         for top in self.folder, self.twin:
             write_tree(top, tree | dict.fromkeys(["in", "in/deep", "out"], FOLDER))
@@ -121,9 +112,6 @@ class Case:
         for name in differences(before, read_tree(self.twin)):
             if line.host != self.here and ours.get(name, FOLDER) != FOLDER:
                 self.kept.add((name, ours[name].content))
-        self.written.add(line.name)
-        if line.name in self.unsynced:
-            self.spoilt |= {line.name, line.word}
         return output
 
     def begin(self, ex, line, wanted):
@@ -143,14 +131,7 @@ class Case:
         wanted = list(map(self.ask_oracle, lines))
         waits = [self.begin(ex, *pair) for pair in zip(lines, wanted)]
         for line, wait, output in zip(lines, waits, wanted):
-            if (got := wait()) != output:
-                self.excuse(self.unsynced & {line.name, *line.reads}, got, output)
-
-    def excuse(self, causes, *details):
-        assert causes, details
-        if self.is_equal:
-            self.suspects = causes
-        self.is_equal = False
+            assert (got := wait()) == output, (line, got, output)
 
     def compare(self):
         tree = read_tree(self.folder)
@@ -160,16 +141,14 @@ class Case:
                   if name in tree and tree[name].content.startswith(old)}
         assert self.kept <= found, ("destroyed", self.kept - found)
         self.kept = set()
-        if wrong := differences(users_part(tree), read_tree(self.twin)):
-            assert all(belongs_to(path, self.spoilt) for path in wrong), ("other files", wrong)
-            self.excuse(self.unsynced & self.spoilt, "other files", wrong)
-        self.written.clear()
-        self.unsynced &= self.spoilt
+        assert not (wrong := differences(users_part(tree), read_tree(self.twin))), wrong
 
     def lose_target(self, ex):
         """After a sync. The last work there writes a file, or only reads."""
         writes = self.hazard == "lost writer"
         way = self.draw.choice(WAYS if writes else ["call", "actor", "nested"])
+        if writes and way != "task":
+            shell(f"echo only >{shlex.quote(str(self.twin))}/last")
         line = Line(way, "south", "echo only >last" if writes else "ls >/dev/null")
         assert self.begin(ex, line, "")() == ""
         tid, = [host.hi_tid for host in _session.host_table() if host.hi_name == "south"]
@@ -178,15 +157,16 @@ class Case:
         try:
             self.draw.choice([ex.sync_folder, ex.shutdown])()
         except pvm.Error as error:
-            assert writes, error
+            assert way == "task", error
             place = re.search(r"south .* in (/.*?) until", str(error))[1]
             assert pathlib.Path(place, "last").read_text() == "only\n"
         else:
-            assert not writes, "files are lost in silence"
+            assert way != "task", "files are lost in silence"
 
     def work(self, ex):
         draw, hosts = self.draw, ["north", self.target]
-        ways = draw.sample(WAYS, len(WAYS))
+        ways = [way if way != "task" or self.hazard != "no sync" else "call"
+                for way in draw.sample(WAYS, len(WAYS))]
         for number in range(3):
             places = [("call", draw.choice(["north", self.here]))]
             if number == 1 and self.hazard == "late":
@@ -204,13 +184,9 @@ class Case:
     def sync(self, ex):
         if self.hazard == "no sync" and self.draw.random() < 0.4:
             self.left_out += 1
-            self.unsynced |= self.written
             return
         print("sync")
-        try:
-            ex.sync_folder()
-        except pvm.Error as error:
-            assert self.spoilt and re.search("has also written", str(error)), error
+        ex.sync_folder()
         self.compare()
 
     def set_hosts(self):
@@ -224,19 +200,20 @@ class Case:
         """Returns the kind of outcome."""
         os.chdir(self.folder)
         self.set_hosts()
-        with pvm.Executor(3, copy_folder=True, same_path=self.same_path) as ex:
-            self.work(ex)
-        self.compare()
+        is_refused = False
+        try:
+            with pvm.Executor(3, copy_folder=True, same_path=self.same_path) as ex:
+                self.work(ex)
+            self.compare()
+        except pvm.Error as error:
+            is_refused = bool(self.left_out and re.search(REFUSAL, str(error)))
+            assert is_refused, error
         told = [record.getMessage() for record in warnings.buffer]
-        assert all(self.left_out and "may have missed" in text for text in told), told
-        named = [name for record in warnings.buffer for name in record.pvm_files]
-        assert len(named) == len(set(named)), told
-        is_told = any(belongs_to(path, self.suspects) for path in named)
-        assert self.is_equal or is_told, "files are missed in silence"
+        assert is_refused or not told, told
         assert (read_tree(self.own) if self.own.exists() else {}) == self.stale
         os.chdir(HOME)
         shutil.rmtree(self.folder.parent)
-        return f"{self.hazard or 'plain'}: " + ("equal" if self.is_equal else "warned")
+        return f"{self.hazard or 'plain'}: " + ("refused" if is_refused else "equal")
 
 
 def main():

@@ -104,6 +104,29 @@ static void find_folder(struct entry *entry, const char *self)
     strbuf_fini(&text);
 }
 
+/* No service outlives the script of a Python job, so its worker gets a directory and a record of
+ * its own. It judges and removes both: python/pvm/_worker/_in_job.py. */
+static void find_folder_alone(struct entry *entry)
+{
+    char folder[PATH_BYTES], top[PATH_BYTES], path[PATH_BYTES];
+    const struct folder_address *address = &entry->address;
+    entry->is_copy = !part_find_source(address, entry->real) ||
+                     folder_mark_needs_proof(address->mark);
+    if (!entry->is_copy)
+        return;
+    const bool is_made = machines_folder(folder) &&
+                         mkdtemp(path_format(top, "%s/.calls-XXXXXX", folder)) &&
+                         tree_make(path_format(path, "%s%s", top, address->names.text)) == 0 &&
+                         realpath(path, entry->real);
+    const int error = is_made
+                          ? watch_open(&entry->watch, &(struct watch_plan){.directory = entry->real,
+                                                                           .site_count = 2})
+                          : errno;
+    if (error)
+        text_fail(&entry->error, "no private directory: %s; make room in the temporary directory",
+                  strerror(error));
+}
+
 static void enter_same_path(struct entry *entry)
 {
     struct strbuf view = {0};
@@ -256,11 +279,18 @@ static void move_variables(const struct entry *entry)
     environ = way_out_move_variables(&place, entry->real, &moved);
 }
 
+/* Nobody has asked for a copy of the home, so HOME, PATH and the like keep the host's own. */
+static bool is_bare_home(const struct entry *entry)
+{
+    const char *home = getenv("HOME");
+    return entry->address.is_named_only && home && folder_address_rest(entry->value, home);
+}
+
 static void set_variables(const struct entry *entry)
 {
     static struct strbuf ceiling;
     reveal_variables();
-    if (!entry->address.has_same_path)
+    if (!entry->address.has_same_path && !is_bare_home(entry))
         move_variables(entry);
     set_variable(FOLDER_HERE, entry->seen);
     set_variable(FOLDER_ORIGIN, entry->address.names.text);
@@ -285,7 +315,9 @@ static void prepare_task(struct entry *entry, char **command)
 {
     entry->seen = entry->address.has_same_path ? same_path_pwd(&entry->address.names) : entry->real;
     unsetenv(OPEN_RECORD_VARIABLE);
-    if (!entry->is_waived)
+    if (entry->address.tid == 0)
+        unsetenv(FOLDER_VARIABLE);
+    else if (!entry->is_waived)
         (void)site_enter(&entry->watch, &entry->address, entry->real);
     if (keeps_its_start(entry)) {
         reveal_variables();
@@ -325,10 +357,12 @@ int entry_main(char **argv)
     unsetenv(FOLDER_HERE);
     entry.program = getenv(FOLDER_PROGRAM);
     entry.value = getenv(FOLDER_VARIABLE);
-    if (folder_address_parse(&entry.address, entry.value))
-        find_folder(&entry, *argv);
-    else
+    if (!folder_address_parse(&entry.address, entry.value))
         text_fail(&entry.error, FOLDER_VARIABLE " is damaged; leave that variable as it is");
+    else if (entry.address.tid == 0)
+        find_folder_alone(&entry);
+    else
+        find_folder(&entry, *argv);
     if (entry.error.length == 0)
         prepare_task(&entry, argv + 1);
     if (entry.error.length > 0) {

@@ -142,6 +142,13 @@ static bool has_cluster(void)
 }
 
 /* A launcher with --named-only may use few of its hosts, so their tasks ask for the copies. */
+static void answer_sharers(struct hub *hub, char *hosts)
+{
+    for (char *rest, *name = strtok_r(hosts, " ", &rest); name; name = strtok_r(NULL, " ", &rest))
+        if (machine_host_shares(host_table_tid(name), &hub->address.names))
+            hub_answer(hub, FOLDER_PLACE, name, hub->address.source);
+}
+
 static void prepare_hosts(struct fleet *fleet, char *hosts)
 {
     struct hub *hub = &fleet->hub;
@@ -532,6 +539,8 @@ static void obey_request(struct service *service, char *verb)
         prepare_hosts(fleet, hosts);
     } else if (str_equal(verb, "prepare")) {
         add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
+    } else if (str_equal(verb, "share")) {
+        answer_sharers(&fleet->hub, hosts);
     } else if (str_equal(verb, "result")) {
         offer_note_result(&fleet->hub.origin.offer, hosts);
     } else if (str_equal(verb, "judge")) {

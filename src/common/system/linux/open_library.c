@@ -291,6 +291,7 @@ static void hide_variables(bool hides_record)
         hide_variables(*number == '-');
         note_libraries();
         tracks_adopt(&view);
+        is_paused = program_variable(environ, OPEN_HOOK_PAUSED "=") != nullptr;
     }
     errno = saved_errno;
 }
