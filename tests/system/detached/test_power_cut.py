@@ -29,6 +29,7 @@ RUN = "pvm run --quiet -j2 --resume "
 DETACH = "pvm run --detach --name s -j2 --log log --results out "
 IN_TREES = "--tmpdir ${TMPDIR:-/tmp} --workdir ... "  # a worker's disk is not the recorded one
 RETURNS = IN_TREES + "--return {}.back $JOB {} {}.back"
+APPENDS = "--return lines 'seq 200 >>lines; $JOB {}'"
 PYTHON = """import pvm
 with pvm.Executor(1, job="j", store="store") as pool:
     results = [pool.submit(pow, 7, n).result() for n in range(4)]
@@ -61,6 +62,11 @@ CASES = {
     "by_files": Case("the same where no call synchronises a whole disk", 5,
                      RUN + "--log log --results out " + IN_TREES + "$JOB {} {}.back" + INPUTS,
                      by_files=True),
+    "appended": Case("lines that jobs append in their trees", 6,
+                     RUN + "-k --log log " + IN_TREES + APPENDS + INPUTS + " >>out"),
+    "joined": Case("the same lines, by a fetch", 4, "pvm runs s fetch new",
+                   "pvm runs s fetch new; :", DETACH + IN_TREES + APPENDS + INPUTS +
+                   "; pvm runs s wait", True),
     "detached": Case(
         "a detached run", 3, DETACH + RETURNS + INPUTS + " && >started; pvm runs s wait",
         "pvm runs s resume; pvm runs s >/dev/null || [ $STARTED ] || " + DETACH + RETURNS + INPUTS +
@@ -83,6 +89,8 @@ OMISSIONS = {
     "printed": lambda step: step.path.endswith("log.pending"),
     "table": lambda step: step.path.endswith("/log"),
     "fetched": lambda step: step.kind == "syncfs",  # of the results before the cursor
+    "appended": lambda step: step.path.endswith(".appends"),  # the intention before its lines
+    "joined": lambda step: "/writes." in step.path,
     "detached": lambda step: step.path.endswith(".journal"),
     "dropped": lambda step: step.path.endswith(".journal-new"),  # before it gets its name
     "python": lambda step: "/draft." in step.path,  # the pages of a store

@@ -486,7 +486,7 @@ bool plan_is_log(const struct plan *plan, const char *name)
     const char *log = plan->options->log ? program_last_name(plan->options->log) : NULL;
     const char *last = program_last_name(name);
     return log && str_has_prefix(last, log) &&
-           (!last[strlen(log)] || is_one_of(last + strlen(log), NAMES(".pending", ".removed")));
+           is_one_of(last + strlen(log), NAMES("", ".pending", ".removed", ".appends"));
 }
 
 /* Where the inputs of a job go, or those of all jobs. */

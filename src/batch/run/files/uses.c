@@ -103,7 +103,8 @@ static unsigned set_of_flags(uint32_t flags)
     for (size_t i = 0; i < ARRAY_LEN(table); i++)
         if (flags & table[i].flags)
             set |= table[i].use;
-    if (flags & OPEN_HAS_OVERWRITTEN && !(set & USE_REPLACES))
+    /* The record cannot tell that touch(1), which opens a file for writing, writes nothing. */
+    if (flags & OPEN_HAS_OVERWRITTEN && !(flags & OPEN_HAS_CHANGED_MODE) && !(set & USE_REPLACES))
         set &= ~(unsigned)USE_APPENDS;
     return set;
 }

@@ -7,7 +7,6 @@
 #include "run/storing/replaced.h"
 #include "run/storing/returned.h"
 #include "run/storing/write_log.h"
-#include "run/util/folder_state.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -80,7 +79,7 @@ void output_store_files(struct output *output, struct job *job, enum attempt_fat
     job->has_stored_files = error->length == 0;
     output->has_unlogged_success |= fate != FATE_COUNTS && result_is_success(&job->result);
     if (has_conflict && fate == FATE_COUNTS && result_is_success(&job->result))
-        job->result.exit_status = text_fail(&job->result.reason, "its files conflict with others");
+        job->result.exit_status = text_fail(&job->result.reason, CONFLICT_REASON);
     tell_conflicts(output, &conflicts);
 }
 
@@ -166,35 +165,25 @@ static void choose_committer(struct output *output)
         sync_batch_watch(&committer->syncs, *fd);
 }
 
-/* What says that jobs are done, or NULL. */
-static const char *record_of_jobs(const struct options *options)
-{
-    return options->log ? options->log : options->results;
-}
-
-static bool locate_write_log(const void *options, bool makes, char path[PATH_BYTES])
-{
-    char folder[PATH_BYTES];
-    if (!(makes ? folder_state_make : folder_state_find)(".", FOLDER_STATE_APPENDS, folder))
-        return false;
-    path_format(path, "%s/%016" PRIx64, folder, path_key(record_of_jobs(options)));
-    return true;
-}
-
+/* The write log lies with what says that jobs are done. */
 static void open_write_log(struct output *output, bool continues)
 {
+    const struct options *options = output->options;
+    char path[PATH_BYTES];
     struct strbuf doubts = {0};
-    write_log_open(
-        (struct write_log_setup){locate_write_log, output->options, .continues = continues},
-        &doubts);
+    if (*output->log.pending_path)
+        path_format(path, "%s" WRITE_LOG_ENDING, options->log);
+    else
+        path_format(path, "%s/" WRITE_LOG_ENDING, options->results);
+    write_log_open((struct write_log_setup){path, .continues = continues}, &doubts);
     tell_conflicts(output, &doubts);
 }
 
 int output_open(struct output *output)
 {
     const struct options *options = output->options;
-    const bool continues = options->resumes && record_of_jobs(options) &&
-                           file_mode(record_of_jobs(options));
+    const char *record = options->log ? options->log : options->results;
+    const bool continues = options->resumes && record && file_mode(record);
     output->printer = (struct printer){.options = options,
                                        .display = output->display,
                                        .committer = &output->committer,

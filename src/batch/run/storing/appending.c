@@ -33,10 +33,12 @@ static bool is_made_already(const struct append *append, const struct logged_cha
     if (append->is_absent || earlier->generation != append->change.generation)
         return false;
     if (!is_same_attempt && !digest_equal(earlier->digest, append->change.digest)) {
+        if (!unpacking->has_succeeded)
+            return false;
         text_addf(unpacking->to->conflicts,
-                  "job %" PRIu64 " has run twice, because the run was interrupted, and has "
-                  "appended different lines to %s; remove the first ones, bytes %" PRIu64
-                  " to %" PRIu64 "%c",
+                  "job %" PRIu64 " has run twice, and has appended "
+                  "different lines to %s; remove the first ones, bytes %" PRIu64 " to %" PRIu64
+                  "%c",
                   unpacking->number, append->path, earlier->offset + 1, end, 0);
         return false;
     }
@@ -110,7 +112,8 @@ static enum appended make_append(struct append *append)
     result_log_add_name(append->path);
     if (append->change.length == 0)
         return write_bytes(append);
-    if (write_log_begin_append(append->key, append->change, append->path, append->bytes) < 0)
+    if (write_log_begin_append(append->key, append->change, append->path, append->bytes,
+                               append->unpacking->to->error) < 0)
         return APPENDED_NOT;
     const enum appended outcome = write_bytes(append);
     if (outcome == APPENDED_NOT ||

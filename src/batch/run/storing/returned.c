@@ -171,7 +171,6 @@ bool returned_store(const struct destination *to, const struct job *job)
     store_waiting(&unpacking);
     make_links(&unpacking);
     placement_end(&unpacking);
-    writers_end(&unpacking);
     if (write_log_path())
         words_add(&to->syncs->paths, write_log_path());
     failed_files_store(&unpacking.failed, unpacking.has_succeeded);

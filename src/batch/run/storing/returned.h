@@ -6,6 +6,8 @@
 
 #include "run/storing/placement.h"
 
+#define CONFLICT_REASON "its files conflict with others"
+
 /* A failure sets to->error. Does nothing if to->error is set already. Returns true if a file
  * conflicts with what others have written. */
 bool returned_store(const struct destination *to, const struct job *job);

@@ -42,6 +42,7 @@ struct destination {
     uint64_t detached_us;                /* its start since 1970 */
     bool is_own_computer, is_own_folder; /* where jobs have written in place */
     bool has_several_jobs;
+    bool is_rejected; /* the job fails only by a verdict */
     void (*note)(void *context, const struct returned_file *file);
     /* Only for the files of tasks (run/copies/arrivals.h). */
     bool is_checkpoint; /* which has recorded the times of its files */
@@ -71,8 +72,7 @@ struct unpacking {
     const struct options *options;
     uint64_t number; /* of the job */
     bool has_succeeded;
-    bool has_conflict;                           /* by run/storing/writers_rule.h */
-    struct strbuf missed_marker, extended_again; /* names for writers_end() */
+    bool has_conflict; /* by run/storing/writers_rule.h */
     struct failed_files failed;
     struct map folder_modes; /* run/storing/folder_modes.h */
     struct strbuf links;     /* word list: each file with a hard link, and its other name */

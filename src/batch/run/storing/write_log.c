@@ -10,7 +10,6 @@
 #include "system/disk.h"
 #include "system/file.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
@@ -34,8 +33,8 @@ struct intention {
 };
 
 static struct write_log {
-    struct write_log_setup setup;
-    char path[PATH_BYTES];
+    char path[PATH_BYTES]; /* "" = nothing is kept in a file */
+    bool has_all_changes;
     int fd; /* 0 = not open */
     bool has_synced_name;
     uint64_t length; /* of the whole records */
@@ -46,10 +45,8 @@ static struct write_log {
 
 static int open_file(void)
 {
-    if (!state.setup.locate(state.setup.context, true, state.path)) {
-        errno = EACCES;
+    if (make_parents(state.path) < 0)
         return -1;
-    }
     const int fd = open(state.path, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
     if (fd < 0)
         return -1;
@@ -98,7 +95,7 @@ void write_log_put_writers(const char *path, struct file_writers writers, bool i
 {
     struct file_writers *kept = entry_make(&state.writers, path_key(path), sizeof(*kept));
     *kept = writers;
-    if (!state.setup.locate || !(is_append || state.setup.has_all_changes))
+    if (!*state.path || !(is_append || state.has_all_changes))
         return;
     struct wr body = {};
     wr_u64(&body, writers.job);
@@ -113,28 +110,28 @@ void write_log_put_writers(const char *path, struct file_writers writers, bool i
 
 void write_log_put_change(uint64_t key, uint64_t start_us)
 {
-    if (state.setup.has_all_changes)
+    if (state.has_all_changes)
         put_change(key, (struct logged_change){.start_us = start_us});
 }
 
 int write_log_begin_append(uint64_t key, struct logged_change change, const char *path,
-                           const char *bytes)
+                           const char *bytes, struct strbuf *error)
 {
-    if (!state.setup.locate)
+    if (!*state.path)
         return 0;
     struct wr body = write_change(change);
     wr_bytes(&body, path, strlen(path) + 1);
     wr_bytes(&body, bytes, (size_t)MIN_OF(change.length, HEAD_BYTES));
     if (put_entry(ENTRY_INTENTION, key, &body) < 0 || disk_sync(state.fd) < 0 ||
         (!state.has_synced_name && disk_sync_path(state.path) < 0))
-        return -1;
+        return fail_to_write(error, state.path);
     state.has_synced_name = true;
     return 0;
 }
 
 int write_log_end_append(uint64_t key, struct logged_change change, const char *path)
 {
-    if (!state.setup.locate)
+    if (!*state.path)
         return 0;
     if (file_sync(path) < 0 || (change.offset == 0 && disk_sync_path(path) < 0))
         return -1;
@@ -279,9 +276,8 @@ void write_log_open(struct write_log_setup setup, struct strbuf *doubts)
 {
     struct strbuf bytes = {};
     write_log_close(false);
-    state.setup = setup;
-    if (!setup.locate(setup.context, false, state.path))
-        return;
+    str_copy(state.path, sizeof(state.path), setup.path);
+    state.has_all_changes = setup.has_all_changes;
     if (!setup.continues)
         unlink(state.path);
     else if (file_read(state.path, SIZE_MAX, &bytes) == 0)

@@ -17,6 +17,8 @@
 #include "os/digest.h"
 #include "run/util/file.h"
 
+#define WRITE_LOG_ENDING ".appends" /* of its name, in an attached run */
+
 /* Of one file. A job number of 0 means none. */
 struct file_writers {
     uint64_t job, earlier_job; /* the last two that have done more than overwrite it */
@@ -36,9 +38,7 @@ struct logged_change {
 };
 
 struct write_log_setup {
-    /* Writes the path of the log's file. With |makes| it also makes the directory for that. */
-    bool (*locate)(const void *context, bool makes, char path[PATH_BYTES]);
-    const void *context;  /* must last until write_log_close() */
+    const char *path;     /* is made by the first record */
     bool continues;       /* else an existing file is removed */
     bool has_all_changes; /* else the file only has the appends */
 };
@@ -60,9 +60,9 @@ const struct logged_change *write_log_find(uint64_t key);
 /* For a change that is no append. */
 void write_log_put_change(uint64_t key, uint64_t start_us);
 /* These two enclose the writing of |bytes| at the end of |path|, which is |change.offset| or later.
- * They return 0, or -1 with errno. */
+ * They return 0, or -1 with errno; the first also sets |error|. */
 int write_log_begin_append(uint64_t key, struct logged_change change, const char *path,
-                           const char *bytes);
+                           const char *bytes, struct strbuf *error);
 int write_log_end_append(uint64_t key, struct logged_change change, const char *path);
 
 #endif

@@ -12,29 +12,27 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* Sets of job_key(), for the files of attempts that have failed in this process. */
-static struct {
-    struct map dropped;  /* empty ones, which the next attempt has not got */
-    struct map extended; /* by an append, or after a read */
-} attempts;
-
 static const char *name_of(const struct unpacking *unpacking)
 {
     return unpacking->receiver.note.name.text;
 }
 
-static uint64_t job_key(const struct unpacking *unpacking)
+/* Attempts have the same number if one may be a repetition of the other after a crash. That holds
+ * for all that succeed, and in an attached run for the failures that were about to be logged. */
+static uint64_t attempt_number(const struct unpacking *unpacking)
 {
-    return hash_number(path_key(name_of(unpacking)), unpacking->number);
+    const struct destination *to = unpacking->to;
+    if (unpacking->has_succeeded || unpacking->job->has_bad_verdict || to->is_rejected)
+        return 0;
+    return !to->detached_us && to->fate == FATE_COUNTS ? 1 : unpacking->job->result.start_us;
 }
 
-/* All attempts that succeed have one key, because only one of them may count. */
 uint64_t writers_change_key(const struct unpacking *unpacking)
 {
-    const struct job *job = unpacking->job;
-    const struct strbuf *values = &job->binding.values;
-    return hash_number(hash_bytes(job_key(unpacking), strbuf_text(values), values->length),
-                       unpacking->has_succeeded ? 0 : job->result.start_us);
+    const struct strbuf *values = &unpacking->job->binding.values;
+    const uint64_t key = hash_number(path_key(name_of(unpacking)), unpacking->number);
+    return hash_number(hash_bytes(key, strbuf_text(values), values->length),
+                       attempt_number(unpacking));
 }
 
 bool writers_is_at_home(const struct unpacking *unpacking)
@@ -74,8 +72,6 @@ struct writers_facts writers_gather(const struct unpacking *unpacking,
 {
     const struct file_note *note = &unpacking->receiver.note;
     const bool is_absent = placement->ours == OURS_ABSENT;
-    if (placement->is_leftover)
-        set_add(&attempts.dropped, job_key(unpacking));
     if (note->uses == 0 || placement->is_leftover)
         return (struct writers_facts){};
     struct writers_facts facts = gather_common(unpacking, placement->ours);
@@ -156,38 +152,13 @@ static void report_conflict(struct unpacking *unpacking, uint64_t rival, enum ou
     text_add(text, "", 1);
 }
 
-/* ---- repeated steps ---- */
-
-static void note_step(struct unpacking *unpacking, uint64_t size_bytes)
+/* The journal does not have what a job has added in the run's own directory. */
+static void report_absent_part(const struct unpacking *unpacking, uint64_t job)
 {
-    const unsigned uses = unpacking->receiver.note.uses;
-    if (size_bytes == 0 && uses & USE_MISSES &&
-        map_get_flags(&attempts.dropped, job_key(unpacking)))
-        text_fail(&unpacking->missed_marker, "%s", name_of(unpacking));
-    if (size_bytes == 0 || !(uses & (USE_APPENDS | USE_READS)))
-        return;
-    if (map_get_flags(&attempts.extended, job_key(unpacking)))
-        text_fail(&unpacking->extended_again, "%s", name_of(unpacking));
-    if (!unpacking->has_succeeded)
-        set_add(&attempts.extended, job_key(unpacking));
-}
-
-/* A step that is repeated does harm only if it adds to what its first run has left. */
-void writers_end(struct unpacking *unpacking)
-{
-    const struct strbuf *per_host = unpacking->to->per_host;
-    const char *marker = unpacking->missed_marker.text, *name = unpacking->extended_again.text;
-    if (marker && name && !(per_host && per_host_matches(per_host, name))) {
-        unpacking->has_conflict = true;
-        text_addf(unpacking->to->conflicts,
-                  "job %" PRIu64
-                  " was repeated on %s without its empty file %s, and has changed %s "
-                  "again, perhaps by the same step. Write a line into a file that marks a finished "
-                  "step%c",
-                  unpacking->number, unpacking->job->host, marker, name, 0);
-    }
-    strbuf_fini(&unpacking->missed_marker);
-    strbuf_fini(&unpacking->extended_again);
+    text_addf(unpacking->to->conflicts,
+              "%s lacks the changes of job %" PRIu64 ", which ran in the run's own directory; "
+              "take the file from there%c",
+              name_of(unpacking), job, 0);
 }
 
 /* ---- the log ---- */
@@ -210,6 +181,9 @@ static void note_returned(const struct unpacking *unpacking, const struct writer
     const enum writer_kind kind = writer_kind_of(facts->writer);
     const bool is_beside = unpacking->other.length > 0;
     struct file_writers writers = write_log_writers(name_of(unpacking));
+    if (!writers_is_at_home(unpacking) && writers.job && !writers.returned_job &&
+        kind == WRITER_APPENDS && !facts->is_waived)
+        report_absent_part(unpacking, writers.job);
     if (kind == WRITER_OVERWRITES && !is_beside && !writers.job)
         return;
     if (writers_knows_ours(facts))
@@ -230,8 +204,6 @@ void writers_note(struct unpacking *unpacking, const struct writers_facts *facts
 {
     if (facts->writer.uses == 0 || facts->is_settled)
         return;
-    if (unpacking->receiver.note.role != FILE_REMOVED)
-        note_step(unpacking, (uint64_t)unpacking->theirs.st_size);
     if (verdict == WRITERS_CONFLICT) {
         report_conflict(unpacking, rival_of(unpacking), facts->ours);
         return;
@@ -250,6 +222,23 @@ bool writers_judge_removal(struct unpacking *unpacking, enum ours ours)
     return is_conflict;
 }
 
+static void judge_from_afar(const struct unpacking *unpacking, const struct writers_facts *facts,
+                            struct file_writers writers)
+{
+    static bool is_told;
+    if (!is_told)
+        display_say(unpacking->to->display,
+                    "job %" PRIu64 " ran in the run's own directory, and files such as %s are only "
+                    "there; next time name them with --return",
+                    unpacking->number, name_of(unpacking));
+    is_told = true;
+    if (writers.returned_job && writer_kind_of(facts->writer) == WRITER_APPENDS &&
+        !facts->is_waived)
+        report_absent_part(unpacking, unpacking->number);
+    add_writer(&writers, unpacking->number);
+    write_log_put_writers(name_of(unpacking), writers, false);
+}
+
 /* The start in a result is by its host's clock, but a journal has no other. */
 void writers_judge_in_place(struct unpacking *unpacking)
 {
@@ -259,16 +248,17 @@ void writers_judge_in_place(struct unpacking *unpacking)
     struct file_writers writers = write_log_writers(name);
     struct in_place_facts facts = {.writer = common.writer, .is_beside = writers.is_beside};
     struct stat status;
-    if (!writers_is_at_home(unpacking) || common.is_settled || common.writer.uses == 0)
+    if (common.is_settled || common.writer.uses == 0)
         return;
+    if (!writers_is_at_home(unpacking)) {
+        judge_from_afar(unpacking, &common, writers);
+        return;
+    }
     facts.has_overlap = writers.returned_job && writers.returned_job != unpacking->number &&
                         writers.returned_us >=
                             (job->assigned_us ? job->assigned_us : job->result.start_us);
-    if (stat(name, &status) == 0) {
-        note_step(unpacking, (uint64_t)status.st_size);
-        facts.is_equal = facts.has_overlap && digest_is_known(writers.digest) &&
-                         file_has_digest(name, &status, writers.digest);
-    }
+    facts.is_equal = facts.has_overlap && digest_is_known(writers.digest) &&
+                     stat(name, &status) == 0 && file_has_digest(name, &status, writers.digest);
     if (!common.is_waived && writers_in_place_conflicts(&facts)) {
         report_conflict(unpacking, writers.returned_job, OURS_UNKNOWN);
         return;

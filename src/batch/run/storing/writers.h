@@ -22,7 +22,5 @@ void writers_note(struct unpacking *unpacking, const struct writers_facts *facts
 bool writers_judge_removal(struct unpacking *unpacking, enum ours ours);
 /* For a FILE_USED. */
 void writers_judge_in_place(struct unpacking *unpacking);
-/* After the job's last file. */
-void writers_end(struct unpacking *unpacking);
 
 #endif

@@ -10,7 +10,6 @@
 
 #define FOLDER_STATE_DIGESTS "digests" /* run/mirror/hashing.h */
 #define FOLDER_STATE_ADDED "added"     /* run/files/read_only.h */
-#define FOLDER_STATE_APPENDS "appends" /* run/storing/write_log.h */
 #define FOLDER_STATE_FAILED "failed"   /* run/storing/failed_files.h */
 #define FOLDER_STATE_RESULTS "results" /* run/storing/result_log.h */
 

@@ -21,7 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { LOCK_PAUSE_MS = 50, QUIET_US = 3 * US_PER_S, CURSOR_BYTES = 4 * 8, TOLD_MAX = 10 };
+enum { LOCK_PAUSE_MS = 50, QUIET_US = 3 * US_PER_S, CURSOR_BYTES = 4 * 8 };
 
 /* Its file has the four numbers and the name of the folder, which earlier releases left out. */
 struct cursor {
@@ -164,21 +164,11 @@ void fetch_warnings(const struct locator *locator, const char *folder, struct st
     strbuf_fini(&kept);
 }
 
-int fetch_conflicts(const struct locator *locator, const char *folder, struct strbuf *error)
+int fetch_conflicts(const struct locator *locator, const struct catalog *known, const char *folder,
+                    struct strbuf *error)
 {
     char path[PATH_BYTES];
-    struct strbuf conflicts = {0};
-    struct map seen = {0};
-    manifest_read_words(path_for(locator, "conflicts.", folder, path), &conflicts);
-    WORDS_EACH(conflict, &conflicts)
-        if (set_add(&seen, path_key(conflict)) && seen.count > 1 && seen.count <= TOLD_MAX)
-            fprintf(stderr, "pvm run: %s\n", conflict);
-    if (seen.count > TOLD_MAX)
-        fprintf(stderr, "pvm run: there are %zu more such conflicts\n", seen.count - TOLD_MAX);
-    const int status = seen.count > 0 ? text_fail(error, "%s", conflicts.text) : 0;
-    strbuf_fini(&conflicts);
-    map_fini(&seen);
-    return status;
+    return conflicts_check(path_for(locator, "conflicts.", folder, path), known, error);
 }
 
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names)
@@ -189,24 +179,13 @@ void fetch_list_returned(const struct locator *locator, const char *folder, stru
 
 /* ---- renderers ---- */
 
-static int commit_conflicts(struct renderer *renderer, const struct cursor *cursor)
-{
-    struct strbuf *conflicts = &renderer->conflicts;
-    if (conflicts->length == 0)
-        return 0;
-    if (manifest_append_words(cursor->conflicts, conflicts->text, conflicts->length) < 0 ||
-        file_sync(cursor->conflicts) < 0 || disk_sync_name(cursor->conflicts) < 0)
-        return fail_to_write(renderer->error, cursor->conflicts);
-    text_cut(conflicts, 0);
-    return 0;
-}
-
 /* Brings the files to the disk, and then the cursor. A cursor that cannot be written only makes the
  * next fetch longer. */
 static void commit_files(struct renderer *renderer, struct cursor *cursor)
 {
-    if ((cursor && commit_conflicts(renderer, cursor) < 0) || renderer->error->length > 0 ||
-        committer_flush(&renderer->output.committer) < 0 || !cursor)
+    if ((cursor &&
+         conflicts_commit(&renderer->conflicts, cursor->conflicts, renderer->error) < 0) ||
+        renderer->error->length > 0 || committer_flush(&renderer->output.committer) < 0 || !cursor)
         return;
     if (renderer->manifest.length > 0) /* a failure only leaves these files unchecked */
         manifest_append_words(cursor->manifest, renderer->manifest.text, renderer->manifest.length);
@@ -257,8 +236,10 @@ static int render_records(struct replay *replay, struct renderer *renderer, stru
             render_take(renderer, &record, replay->start);
         if (cursor)
             cursor_move(cursor, replay, renderer, !is_record);
-        if (!is_record)
-            commit_if_due(renderer, cursor);
+        if (is_record)
+            continue;
+        conflicts_submit(&renderer->conflicts, replay->client);
+        commit_if_due(renderer, cursor);
     }
     commit_if_due(renderer, cursor);
     if (catalog_is_over(catalog)) {
@@ -391,13 +372,6 @@ static bool await_reader(struct replay *replay, struct strbuf *error)
     return false;
 }
 
-static bool locate_write_log(const void *context, bool, char path[PATH_BYTES])
-{
-    const struct cursor *cursor = context;
-    str_copy(path, PATH_BYTES, cursor->write_log);
-    return true;
-}
-
 static int store_files(struct run_client *client, const struct spec *spec,
                        const struct catalog *known, struct cursor *cursor, enum fetch_mode mode,
                        struct strbuf *error)
@@ -432,9 +406,11 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .say = keep_warning,
                                 .context = &messages};
     bool has_unread_output = false;
-    write_log_open((struct write_log_setup){locate_write_log, cursor, .continues = true,
-                                            .has_all_changes = true},
-                   &renderer.conflicts);
+    struct strbuf doubts = {0};
+    write_log_open(
+        (struct write_log_setup){cursor->write_log, .continues = true, .has_all_changes = true},
+        &doubts);
+    conflicts_add(&renderer.conflicts, 0, 0, &doubts);
     if (render_records(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);
         has_unread_output = deliver_continually(&replay, &renderer, cursor);

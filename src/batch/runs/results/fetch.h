@@ -36,7 +36,8 @@ bool fetch_is_at_origin(const struct locator *locator);
  * runs/journal/remarks.h. */
 void fetch_warnings(const struct locator *locator, const char *folder, struct strbuf *warnings);
 /* Fails with the first conflict over a file in |folder|, if there is one, and prints the others. */
-int fetch_conflicts(const struct locator *locator, const char *folder, struct strbuf *error);
+int fetch_conflicts(const struct locator *locator, const struct catalog *known, const char *folder,
+                    struct strbuf *error);
 /* Adds the path_key() of each returned file that was stored in |folder| to the set |names|. */
 void fetch_list_returned(const struct locator *locator, const char *folder, struct map *names);
 /* Stores at least the known results in the working directory, which has the name |folder|, or waits

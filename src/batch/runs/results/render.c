@@ -167,12 +167,14 @@ static void note_file(void *context, const struct returned_file *file)
 
 static void store_files(struct renderer *renderer, const struct job *job, enum attempt_fate fate)
 {
+    const uint64_t number = job->binding.number, result_number = renderer->catalog->result_count;
     struct output *output = &renderer->output;
+    struct strbuf conflicts = {0};
     const struct destination to = {.spools = &output->spools,
                                    .syncs = &output->committer.syncs,
                                    .display = output->display,
                                    .error = renderer->error,
-                                   .conflicts = &renderer->conflicts,
+                                   .conflicts = &conflicts,
                                    .per_host = &renderer->spec.options.per_host,
                                    .is_resumed = renderer->stored_count > 0,
                                    .fate = fate,
@@ -180,10 +182,14 @@ static void store_files(struct renderer *renderer, const struct job *job, enum a
                                    .is_own_computer = renderer->is_own_computer,
                                    .is_own_folder = renderer->is_own_folder,
                                    .has_several_jobs = renderer->catalog->count > 1,
+                                   .is_rejected = catalog_rejection(renderer->catalog, number),
                                    .note = note_file,
                                    .context = renderer};
-    if (renderer->kind == RENDER_FILES)
-        returned_store(&to, job);
+    if (renderer->kind == RENDER_FILES && returned_store(&to, job) && renderer->is_own_folder &&
+        fate == FATE_COUNTS && result_is_success(&job->result))
+        conflicts_reject(&renderer->conflicts, job, result_number);
+    conflicts_add(&renderer->conflicts, fate == FATE_COUNTS ? number : 0, result_number,
+                  &conflicts);
 }
 
 static bool has_newer_folder(struct renderer *renderer, const struct job *job)
@@ -349,5 +355,5 @@ void render_close(struct renderer *renderer)
     spec_fini(&renderer->spec);
     judging_fini(&renderer->judging);
     strbuf_fini(&renderer->manifest);
-    strbuf_fini(&renderer->conflicts);
+    conflicts_fini(&renderer->conflicts);
 }

@@ -7,6 +7,7 @@
 #include "durable/catalog.h"
 #include "run/output/output.h"
 #include "runs/journal/spec.h"
+#include "runs/results/conflicts.h"
 #include "runs/results/judging.h"
 
 enum render_kind {
@@ -39,8 +40,8 @@ struct renderer {
     struct output output;
     struct map attempts, held; /* by job; with -k those that wait for earlier ones */
     uint64_t next_job;
-    struct strbuf manifest;  /* new entries, which the caller takes: runs/results/manifest.h */
-    struct strbuf conflicts; /* the same for a word list of run/storing/writers.h */
+    struct strbuf manifest;     /* new entries, which the caller takes: runs/results/manifest.h */
+    struct conflicts conflicts; /* the caller submits and commits them */
 };
 
 /* When the catalog has the spec. 0 or -1; render_close() follows either way. */

@@ -154,7 +154,7 @@ static void fetch_results(struct session *session, struct strbuf *gone)
     tell_end(session, last);
     json_addf(answer_members(), "folder:%s", *folder ? folder : NULL);
     fetch_confirm(client, catalog->result_count, session->error);
-    fetch_conflicts(&client->found.locator, folder, session->error);
+    fetch_conflicts(&client->found.locator, catalog, folder, session->error);
 }
 
 /* Results that a verdict has rejected, or that were dropped and have gone, fail the verb, but only
@@ -196,7 +196,7 @@ static void finish_run(struct session *session, bool has_printed)
                     run_client_host(&session->client), session->client.name);
     tell_end(session, last);
     set_exit_status(session, catalog);
-    fetch_conflicts(&session->client.found.locator, folder, session->error);
+    fetch_conflicts(&session->client.found.locator, catalog, folder, session->error);
 }
 
 static void verb_wait(struct session *session)

@@ -16,17 +16,11 @@
 
 enum { KEY = 7 };
 
-static bool locate(const void *, bool, char path[PATH_BYTES])
-{
-    str_copy(path, PATH_BYTES, LOG);
-    return true;
-}
-
 /* Returns the number of doubts. */
 static size_t open_log(bool continues)
 {
     struct strbuf doubts = {};
-    write_log_open((struct write_log_setup){.locate = locate, .continues = continues}, &doubts);
+    write_log_open((struct write_log_setup){.path = LOG, .continues = continues}, &doubts);
     const size_t count = words_count(&doubts);
     strbuf_fini(&doubts);
     return count;
@@ -37,7 +31,7 @@ static struct logged_change begin_append(void)
     const struct logged_change change = {
         .offset = 4, .length = 4, .digest = digest_of_bytes(BYTES("a\nb\n"))};
     open_log(false);
-    write_log_begin_append(KEY, change, NAME, "a\nb\n");
+    write_log_begin_append(KEY, change, NAME, "a\nb\n", &(struct strbuf){});
     return change;
 }
 
@@ -96,6 +90,24 @@ static void test_torn_log(void)
     OK(!write_log_find(KEY), "a new run forgets the appends of the last");
 }
 
+static void test_damaged_log(void)
+{
+    struct strbuf log = {};
+    size_t harm_count = 0;
+    begin_append();
+    file_read(LOG, SIZE_MAX, &log);
+    file_replace(NAME, BYTES("old\na\n"), 0);
+    for (size_t i = 0; i < log.length; i++) {
+        log.text[i] ^= 0x40;
+        file_replace(LOG, log.text, log.length, 0);
+        log.text[i] ^= 0x40;
+        if (open_log(true) > 0 || length_of(NAME) != 6)
+            harm_count++;
+    }
+    OK(log.length > 0 && harm_count == 0, "no damaged intention cuts a file");
+    strbuf_fini(&log);
+}
+
 int main(void)
 {
     char folder[] = "/tmp/write_log.XXXXXX";
@@ -104,6 +116,7 @@ int main(void)
     TEST(test_open_intention);
     TEST(test_settled_once);
     TEST(test_torn_log);
+    TEST(test_damaged_log);
     write_log_close(true);
     file_remove_tree(folder);
     return tap_done();
