@@ -96,6 +96,7 @@
  * evidence that its job leaves. */
 #define FOLDER_BRIEF "PVMFOLDERBRIEF"
 #define FOLDER_EVIDENCE "PVMFOLDEREVIDENCE"
+#define FOLDER_SPAWNER "PVMFOLDERSPAWNER" /* the FOLDER_HERE of the rank that has spawned it */
 /* The entry sets these for the task. */
 #define FOLDER_HERE "PVMFOLDERHERE"     /* the top of its folder, as it sees that */
 #define FOLDER_ORIGIN "PVMFOLDERORIGIN" /* the real path of the user's folder */

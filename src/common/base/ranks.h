@@ -64,6 +64,7 @@ enum {
 /* Each word of a spawn begins with one of these, and ends with NUL. */
 enum ranks_word {
     RANKS_WORD_DIRECTORY = 'D', /* the working directory of the rank that asks */
+    RANKS_WORD_TOP = 'T',       /* its FOLDER_HERE of base/folder_service.h, if it has one */
     RANKS_WORD_COMMAND = 'C',   /* begins a program, to which the following words belong */
     RANKS_WORD_ARGUMENT = 'A',
     RANKS_WORD_COUNT = 'N',

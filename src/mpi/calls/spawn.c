@@ -4,6 +4,7 @@
 #include "calls/spawn.h"
 
 #include "base/each.h"
+#include "base/folder_service.h"
 #include "base/mem.h"
 #include "base/ranks.h"
 #include "calls/api.h"
@@ -67,6 +68,9 @@ static int describe_wish(struct strbuf *words, const struct wish *wish)
         return FAIL(MPI_ERR_SPAWN, "this rank has no working directory: %s", strerror(errno));
     add_word(words, RANKS_WORD_DIRECTORY, directory);
     free(directory);
+    const char *top = getenv(FOLDER_HERE);
+    if (top)
+        add_word(words, RANKS_WORD_TOP, top);
     for (int i = 0; i < wish->count; i++)
         TRY(add_program(words, wish, i));
     return words->failed ? FAIL_NO_MEMORY() : MPI_SUCCESS;

@@ -108,22 +108,34 @@ static size_t lay_out(struct win *win, bool is_shared)
     return length;
 }
 
-/* The first rank of each computer makes the mapping. Returns the highest errno value of a rank. */
+/* A spawned rank may be in a namespace of its own, which older ranks can look into but not it into
+ * theirs. */
+static int youngest_neighbour(const struct comm *comm)
+{
+    int youngest = comm->group->rank;
+    for (int rank = 0; rank < comm->group->size; rank++) {
+        if (is_neighbour(comm, rank) &&
+            process_follows(comm->group->members[rank], comm->group->members[youngest]))
+            youngest = rank;
+    }
+    return youngest;
+}
+
+/* One rank of each computer makes the mapping. Returns the highest errno value of a rank. */
 static int map_shared(struct win *win)
 {
     const size_t bytes = lay_out(win, true);
-    int first = 0, error = 0, highest;
-    while (!is_neighbour(win->comm, first))
-        first++;
-    const bool is_first = first == win->comm->group->rank;
+    const int maker = youngest_neighbour(win->comm);
+    int error = 0, highest;
+    const bool is_maker = maker == win->comm->group->rank;
     struct mapping_name own = {.fd = -1};
     struct mapping_name *names = world_alloc((size_t)win_size(win) * sizeof(own));
-    if (is_first)
+    if (is_maker)
         error = mapping_make_shared(&win->mapping, bytes, &own);
     api_allgather(&own, sizeof(own), datatype_byte(), names, sizeof(own), datatype_byte(),
                   win->comm);
-    if (!is_first && names[first].fd >= 0)
-        error = mapping_join(&win->mapping, bytes, &names[first]);
+    if (!is_maker && names[maker].fd >= 0)
+        error = mapping_join(&win->mapping, bytes, &names[maker]);
     api_allreduce(&error, &highest, 1, datatype_int(), op_max(), win->comm);
     if (own.fd >= 0)
         close(own.fd);

@@ -204,6 +204,17 @@ static void stale(void)
         MPI_Barrier(link);
 }
 
+/* The children read a file by their parent's absolute path. */
+static void absolute(void)
+{
+    char path[4096] = "";
+    MPI_Comm link = family(2);
+    if (parent == MPI_COMM_NULL)
+        EXPECT(realpath("deck", path) == path);
+    MPI_Bcast(path, sizeof(path), MPI_CHAR, parent == MPI_COMM_NULL ? MPI_ROOT : 0, link);
+    EXPECT(access(path, R_OK) == 0);
+}
+
 /* ---- ports ---- */
 
 static void greet(MPI_Comm link, int own, int expected)
@@ -333,11 +344,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"where", where},        {"multiple", multiple}, {"merged", merged},
-                 {"parting", parting},    {"threads", threads},   {"fail", fail},
-                 {"stale", stale},        {"server", server},     {"client", client},
-                 {"cousins", cousins},    {"mistakes", mistakes}, {"join", join},
-                 {"impatient", impatient}};
+    } cases[] = {{"where", where},     {"multiple", multiple},  {"merged", merged},
+                 {"parting", parting}, {"threads", threads},    {"fail", fail},
+                 {"stale", stale},     {"server", server},      {"client", client},
+                 {"cousins", cousins}, {"mistakes", mistakes},  {"absolute", absolute},
+                 {"join", join},       {"impatient", impatient}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);

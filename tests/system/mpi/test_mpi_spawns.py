@@ -132,7 +132,19 @@ def test_spawned_ranks_get_the_hosts_files_and_variables_of_the_launch(user, hos
     assert "0/1 on south" in user.sh(f"{start} north,south ~/bin/outside where 1").out
     user.write("deck", "old\n")
     done = user.sh(f"{start} north,south ./spawns stale", status=1)
-    assert re.search("deck was read on south .*changed on north", done.err)
+    assert re.search("deck was changed on north, but read on south", done.err)
+
+
+def test_spawned_ranks_see_the_directory_at_the_path_of_their_parent(user, hosts):
+    others = hosts.make("north"), hosts.make("south")
+    user.write("deck", "cards\n")
+    user.sh("pvm add north south")
+    for first in "localhost", "north":
+        user.sh(f"pvm mpirun -n 1 --host {first},south,north ./spawns absolute")
+    user.sh("pvm mpirun -n 2 --host localhost,north:2,south ./spawns merged", out="2 near\n")
+    for host in others:
+        stubs = f"find {host.home} {host.tmp} -type d -perm 1400; true"
+        pvmtest.wait_until(lambda: not user.sh(stubs).out, "no stub")
 
 
 def test_spare_hosts_cost_a_run_without_spawns_nothing(user, hosts):

@@ -129,7 +129,7 @@ def test_a_window_orders_the_uses_of_a_file(vm, hosts):
     places = " : ".join(f"-n 1 --host {host} ./windows announced"
                         for host in ("north", "localhost", "south"))
     done = vm.sh(f"pvm add north south >&2 && pvm mpirun {places}", status=1)
-    assert re.search("deck was read on south after it had been changed on north", done.err)
+    assert re.search("deck was changed on north, but read on south", done.err)
 
 
 @pytest.mark.faults

@@ -495,6 +495,7 @@ int agent_serve(int service)
         scratch_remove(agent.loans_path);
     if (place->setup.has_same_path)
         same_path_release(&place->folders);
+    same_path_release_noted(); /* only the entries of spawned ranks know their paths */
     pvm_exit();
     return 0;
 }

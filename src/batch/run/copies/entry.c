@@ -38,6 +38,7 @@ struct entry {
     const char *seen;      /* the same, as the task sees it */
     bool is_copy, is_waived;
     struct watch watch;
+    struct strbuf mounts; /* word list: the further paths at which the task sees it */
     struct strbuf error;
 };
 
@@ -127,19 +128,41 @@ static void find_folder_alone(struct entry *entry)
                   strerror(error));
 }
 
+/* A spawned rank may get absolute paths from its parent. Most do not, so it also starts on a host
+ * that allows no mount. */
+static void choose_mounts(struct entry *entry)
+{
+    const char *spawners = getenv(FOLDER_SPAWNER);
+    struct strbuf refusal = {0};
+    entry->seen = entry->real;
+    if (entry->address.has_same_path) {
+        text_append(&entry->mounts, &entry->address.names);
+        entry->seen = same_path_pwd(&entry->address.names);
+    }
+    const size_t needed_bytes = entry->mounts.length;
+    if (spawners && *spawners == '/' && entry->is_copy && !words_have(&entry->mounts, spawners)) {
+        words_add(&entry->mounts, spawners);
+        if (same_path_try(&entry->mounts, entry->real, &refusal) < 0)
+            text_cut(&entry->mounts, needed_bytes);
+        else if (needed_bytes == 0)
+            entry->seen = entry->mounts.text;
+    }
+    unsetenv(FOLDER_SPAWNER);
+    strbuf_fini(&refusal);
+}
+
 static void enter_same_path(struct entry *entry)
 {
     struct strbuf view = {0};
-    same_path_add_view(&entry->address.names, entry->real, &view);
+    same_path_add_view(&entry->mounts, entry->real, &view);
     set_variable(MOUNTED_VARIABLE, view.text);
     strbuf_fini(&view);
-    same_path_enter(&entry->address.names, entry->real, SAME_PATH_SHARED, &entry->error);
+    same_path_enter(&entry->mounts, entry->real, SAME_PATH_SHARED, &entry->error);
 }
 
 static void enter_folder(struct entry *entry)
 {
-    const struct strbuf *names = &entry->address.names;
-    if (entry->address.has_same_path && same_path_is_needed(names, entry->real))
+    if (same_path_is_needed(&entry->mounts, entry->real))
         enter_same_path(entry);
     else if (chdir(entry->real) < 0)
         text_fail(&entry->error, "%s: %s; start again", entry->real, strerror(errno));
@@ -313,7 +336,7 @@ static bool keeps_its_start(const struct entry *entry)
 
 static void prepare_task(struct entry *entry, char **command)
 {
-    entry->seen = entry->address.has_same_path ? same_path_pwd(&entry->address.names) : entry->real;
+    choose_mounts(entry);
     unsetenv(OPEN_RECORD_VARIABLE);
     if (entry->address.tid == 0)
         unsetenv(FOLDER_VARIABLE);

@@ -135,6 +135,22 @@ void same_path_release(const struct strbuf *names)
             same_path_release_one(path);
 }
 
+static void release_note(void *context, const char *note, const char *name,
+                         const struct stat *status)
+{
+    char path[PATH_BYTES], stub[PATH_BYTES];
+    if (same_path_read_note(note, path) &&
+        private_mount_find_stub(path, stub, sizeof(stub)) == STUB_UNUSED)
+        same_path_release_one(path);
+}
+
+void same_path_release_noted(void)
+{
+    char notes[PATH_BYTES];
+    if (places_find(PLACE_STATE, SAME_PATH_NOTES, notes))
+        file_each(notes, release_note, nullptr);
+}
+
 /* Appends what getcwd() will give at |path|. The host may have links in the part that exists. */
 static void add_real_path(const char *path, struct strbuf *view)
 {

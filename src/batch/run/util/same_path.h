@@ -28,6 +28,8 @@ int same_path_try(const struct strbuf *names, const char *copy, struct strbuf *e
 /* Call it when the processes that have entered are gone. */
 void same_path_release(const struct strbuf *names);
 void same_path_release_one(const char *path);
+/* The same for each path in SAME_PATH_NOTES that no process covers. */
+void same_path_release_noted(void);
 /* Writes the |path| of a |note| in SAME_PATH_NOTES. False if another host has made the note. */
 bool same_path_read_note(const char *note, char path[PATH_BYTES]);
 

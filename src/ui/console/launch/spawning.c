@@ -161,6 +161,8 @@ static void make_parts(struct attempt *attempt)
         struct launch_part *part = &spawned->parts[spawned->part_count++];
         text_append(&part->variables, &attempt->spawning->asker->variables);
         text_append(&part->variables, &program->command.variables);
+        if (attempt->request.top && attempt->launch->copies_folder)
+            text_addf(&part->variables, FOLDER_SPAWNER "=%s%c", attempt->request.top, 0);
         find_program(attempt, program->command, part);
         place_program(attempt, program, part);
     }

@@ -162,6 +162,8 @@ int spawn_request_read(struct spawn_request *request, const struct strbuf *words
     WORDS_EACH(word, words) {
         if (*word == RANKS_WORD_DIRECTORY)
             request->directory = word + 1;
+        else if (*word == RANKS_WORD_TOP)
+            request->top = word + 1;
         else if (*word == RANKS_WORD_COMMAND)
             program = add_program(request);
         if (!program)

@@ -18,6 +18,7 @@ struct spawn_program {
 /* It begins as zeros, and points into the words. */
 struct spawn_request {
     const char *directory;
+    const char *top; /* may be NULL */
     struct spawn_program *programs;
     size_t count, capacity;
 };
