@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "calls/arguments.h"
 #include "calls/file_together.h"
+#include "runtime/info.h"
 #include "runtime/world.h"
 #include "window/origin.h"
 
@@ -240,5 +241,8 @@ int api_win_allocate(MPI_Aint size, MPI_Aint unit, struct info *info, struct com
 int api_win_allocate_shared(MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                             void *baseptr, struct win **win)
 {
-    return allocate(&(struct wish){MPI_WIN_FLAVOR_SHARED, nullptr, size, unit}, comm, baseptr, win);
+    const char *hint = info_find(info, "alloc_shared_noncontig");
+    TRY(allocate(&(struct wish){MPI_WIN_FLAVOR_SHARED, nullptr, size, unit}, comm, baseptr, win));
+    (*win)->has_loose_parts = hint && str_equal(hint, "true");
+    return MPI_SUCCESS;
 }

@@ -233,6 +233,7 @@ int api_win_lock(int type, int rank, int assertions, struct win *win)
     TRY(check_not_started(win));
     if (win->parts[rank].hold != HOLD_NONE)
         return FAIL(MPI_ERR_RMA_SYNC, "this rank has a lock on rank %d already", rank);
+    win->is_fenced = false; /* the last fence has begun no epoch after all */
     win->lock_count++;
     origin_lock(win, rank, hold_for(type, assertions));
     return MPI_SUCCESS;
@@ -257,6 +258,7 @@ int api_win_lock_all(int assertions, struct win *win)
 {
     TRY(check_assertions(assertions));
     TRY(check_no_access_epoch(win));
+    win->is_fenced = false;
     win->is_locked_all = true;
     for (int rank = 0; rank < win_size(win); rank++)
         origin_lock(win, rank, hold_for(MPI_LOCK_SHARED, assertions));

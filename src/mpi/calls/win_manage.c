@@ -25,7 +25,7 @@ int api_win_shared_query(struct win *win, int rank, MPI_Aint *size, MPI_Aint *un
     const struct part *part = &win->parts[rank];
     *size = (MPI_Aint)part->bytes;
     *unit = part->unit;
-    *(void **)baseptr = part->base;
+    *(void **)baseptr = win->has_loose_parts && part->bytes == 0 ? nullptr : part->base;
 #ifdef PVM_MPICH /* in which an empty part has no address */
     if (part->bytes == 0)
         *(void **)baseptr = nullptr;

@@ -44,7 +44,8 @@ struct win {
 
     struct comm *comm; /* a private one, whose context names the window in requests */
     int flavor;
-    struct part *parts; /* by rank */
+    bool has_loose_parts; /* by the hint alloc_shared_noncontig, so an empty one has no address */
+    struct part *parts;   /* by rank */
     struct mapping mapping;
     struct attached attached;
     bool is_served;     /* it holds the service thread */

@@ -143,6 +143,13 @@ static void shared(void)
     for (int i = 0; i < 3 * (count - 1); i++)
         EXPECT(size == 3 && first[i] == 1 + i / 3);
     MPI_Win_free(&win);
+    MPI_Info loose;
+    MPI_Info_create(&loose);
+    MPI_Info_set(loose, "alloc_shared_noncontig", "true");
+    MPI_Win_allocate_shared(place > 0 ? 3 : 0, 1, loose, host, &own, &win);
+    MPI_Win_shared_query(win, 0, &size, &unit, &first);
+    EXPECT(size == 0 && !first);
+    MPI_Win_free(&win);
     MPI_Comm_set_errhandler(WORLD, MPI_ERRORS_RETURN);
     if (count < ranks)
         EXPECT(MPI_Win_allocate_shared(1, 1, MPI_INFO_NULL, WORLD, &own, &win) ==
@@ -204,7 +211,12 @@ static void errors(void)
     EXPECT(MPI_Win_unlock(next, win) == MPI_ERR_RMA_SYNC);
     EXPECT(MPI_Win_complete(win) == MPI_ERR_RMA_SYNC && MPI_Win_wait(win) == MPI_ERR_RMA_SYNC);
     EXPECT(MPI_Win_attach(win, values, 8) == MPI_ERR_RMA_FLAVOR);
+    MPI_Win_fence(0, win);
+    MPI_Win_lock(MPI_LOCK_SHARED, next, 0, win);
+    MPI_Win_unlock(next, win);
+    EXPECT(MPI_Put(values, 1, MPI_LONG, next, 0, 1, MPI_LONG, win) == MPI_ERR_RMA_SYNC);
     MPI_Win_lock_all(0, win);
+    EXPECT(MPI_Accumulate(values, 0, MPI_LONG, 0, 0, 0, MPI_DOUBLE, MPI_SUM, win) == MPI_SUCCESS);
     EXPECT(MPI_Put(values, 2, MPI_LONG, next, 1, 2, MPI_LONG, win) == MPI_ERR_RMA_RANGE);
     EXPECT(MPI_Get(values, 1, MPI_LONG, next, 1L << 61, 1, MPI_LONG, win) == MPI_ERR_RMA_RANGE);
     EXPECT(MPI_Get(values, 1, MPI_LONG, next, 0, 2, MPI_LONG, win) == MPI_ERR_TRUNCATE);
