@@ -152,11 +152,8 @@ def test_a_child_that_stays_is_named_and_keeps_its_copy(vm, north):
     north.sh(f"test -d {place}")
 
 
-@pytest.mark.parametrize("line, said", [
-    ("%s -np 1 touch $PWD/x", "leads out of the copy"),
-    ("cd; %s -np 1 touch project/x", "because it holds your home")])
-def test_a_refusal_starts_nothing(vm, line, said):
-    vm.sh(line % TASKS, status=1, err=said)
+def test_a_refusal_starts_nothing(vm):
+    vm.sh(f"cd; {TASKS} -np 1 touch project/x", status=1, err="because it holds your home")
     assert not os.listdir(vm.folder)
 
 

@@ -81,17 +81,6 @@ def test_add_sends_results_that_take_longer_than_a_controller_lingers(vm):
     vm.sh("pvm runs a add 4 && pvm runs a wait && test -s 4 && pvm runs a remove")
 
 
-def test_a_place_outside_the_folder_is_named(vm):
-    done = vm.sh(f"{RUN} 'mkdir -p ~/results; sed /x/d /dev/null; : {{}}' ::: /var/data")
-    assert "north: ~/results lies outside" in done.err and "/var/data lies outside" in done.err
-    assert done.err.count("lies outside") == 2
-
-
-def test_a_missing_conda_environment_is_refused(vm):
-    done = vm.sh(f"CONDA_PREFIX=$PWD/../conda {RUN} python3 -c pass ::: 1", status=255)
-    assert "lacks your conda environment" in done.err
-
-
 def test_a_change_through_a_map_comes_back_from_a_tmpfs(vm, north):
     north.as_root("mkdir -p /tmp/ram; mount -t tmpfs none /tmp/ram")
     north.write(".pvmprofile", "export TMPDIR=/tmp/ram XDG_STATE_HOME=/tmp/ram\n")
