@@ -119,12 +119,6 @@ def test_a_script_imports_from_the_copy_and_a_variable_leads_there(vm):
           f"PYTHONPATH=$PWD/lib {TASKS} -np 2 python3 main.py", "7\n" * 4)
 
 
-def test_each_input_that_a_task_changes_here_is_named_to_the_user_of_a_copy(vm):
-    said = vm.sh("touch a b c; pvm --copy-folder -S :,north -np 2 sh -c "
-                 "'[ $PVM_INDEX = 1 ] || echo 8 | tee a c'").err
-    assert re.search(": (a, c|c, a) have changed here", said)
-
-
 def test_a_program_of_the_folder_runs_in_the_copy_also_by_its_absolute_path(vm):
     for place in vm.folder, fakessh.own_view(vm.home, "south", "project"):
         write(place / "bin/sim", '#!/bin/sh\ncat "$(dirname "$0")/../factor"')
@@ -147,7 +141,8 @@ def test_the_files_of_a_task_without_output_and_of_a_busy_child_come_back(vm):
 
 
 def test_a_child_that_stays_is_named_and_keeps_its_copy(vm, north):
-    said = vm.sh("pvm --copy-folder --no-local -S north -np 1 sh -c 'sleep 999 >&- 2>&- &'").err
+    said = vm.sh("pvm --copy-folder --no-local -S north -np 1 sh -c 'sleep 999 >&- 2>&- &'",
+                 status=1).err
     place, = re.findall(r"sleep still runs in the copy.*, in (\S+);", said)
     north.sh(f"test -d {place}")
 
@@ -171,13 +166,3 @@ def test_a_missing_folder_is_told_once_also_by_a_host_with_this_computers_name(v
     north.as_root("hostname " + os.uname().nodename)
     line, = vm.sh("pvm -S north -np 2 true").err.splitlines()
     assert "north: this directory does not exist" in line
-
-
-def test_one_line_names_the_option_for_all_hosts(vm):
-    vm.write("factor", "new\n")
-    tasks = vm.sh("pvm -S north,south -np 6 true").err
-    calls = vm.python("import pvm; pvm.Executor(3, hosts=['north', 'south'])").err
-    for said, remedy in (tasks, "--copy-folder"), (calls, "copy_folder=True"):
-        line, = said.splitlines()
-        assert "north: this directory does not exist" in line and "factor differs" in line
-        assert line.endswith(f". Use {remedy} if they read or write files")

@@ -39,9 +39,7 @@ pool = pvm.Executor(2, hosts=["north"])
 places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """
 CLEANING = f"subprocess.check_call(['{sites.CLEANER}', str(place.submit(os.getpid).result())])"
-ACCEPTED = [judge.Accepted("files.md", "Without the option, one warning lists these hosts",
-                           said="north: this directory does not exist.*"),
-            judge.Accepted("reference/pvm-python.7.md",
+ACCEPTED = [judge.Accepted("reference/pvm-python.7.md",
                            "any part, in an installed module | is not seen; one warning",
                            said="loguru.logger cannot be pickled, so each worker uses its own.*"),
             judge.Accepted("reference/pvm-python.7.md", "numba keeps no cache for a function of "

@@ -52,7 +52,7 @@ def test_jobs_see_their_copies_under_all_names_and_the_hosts_folders_stay(vm, no
 
 def test_a_missing_path_leaves_the_home_writable_and_misleads_no_other_run(vm, north):
     vm.write("job", "#!/bin/sh\n: >~/came; until [ -e ~/go ]; do sleep 0.02; done; cat $1")
-    first = vm.start().begin(f"{RUN} ./job ::: $PWD/factor")
+    first = vm.start().begin(f"{RUN} --per-host ~/came --per-host ~/go ./job ::: $PWD/factor")
     pvmtest.wait_until((north.home / "came").exists, "the job runs")
     vm.sh(f"{RUN} cat ::: $PWD/factor; pvm run --no-local -S north cat ::: factor", "7\n7\n")
     north.write("go", "")
