@@ -196,6 +196,21 @@ def test_no_way_of_starting_a_program_loses_it(bench, uses, line):
     check(bench.sh(line), {"in": "read"})
 
 
+def test_a_program_can_be_named_by_its_descriptor(bench, uses):
+    bench.write("in")
+    for path in "fd", "f'/proc/self/fd/{fd}'":
+        script = (f"import os; fd = os.open('{uses('static')}', os.O_RDONLY); "
+                  f"os.execve({path}, ['uses', 'read:in'], {{}})")
+        check(bench.run(sys.executable, "-S", "-c", script), {"in": "read"})
+
+
+@on_x86
+def test_the_loader_can_start_itself_again(bench, uses):
+    bench.write("in")
+    check(bench.run("/lib64/ld-linux-x86-64.so.2", uses("dynamic"), "exec", "/proc/self/exe",
+                    uses("dynamic"), "read:in"), {"in": "read"})
+
+
 def test_the_environment_is_the_programs_own(bench):
     bench.sh('env -i A=1 env; env -i LD_PRELOAD=libm.so.6 env; echo "${LD_PRELOAD-none}"')
     assert bench.output == "A=1\nLD_PRELOAD=libm.so.6\nnone\n"

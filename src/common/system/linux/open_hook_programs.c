@@ -15,6 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#define OWN_DESCRIPTORS "/proc/self/fd/"
 #define SHELL "/bin/sh"
 
 typedef char *const *words_t;
@@ -121,6 +122,18 @@ static int make_start(const struct launch *launch, const struct open_start *star
     return status;
 }
 
+/* The helper needs a program that is named by its descriptor, so that stays open. */
+static void keep_descriptor(const struct view *view, const char *path)
+{
+    long fd = 0;
+    if (strncmp(path, OWN_DESCRIPTORS, strlen(OWN_DESCRIPTORS)) != 0)
+        return;
+    for (const char *digit = path + strlen(OWN_DESCRIPTORS); *digit >= '0' && *digit <= '9';
+         digit++)
+        fd = 10 * fd + (*digit - '0');
+    view->call(SYS_fcntl, fd, (long)F_SETFD, 0L);
+}
+
 static int start_program(const struct launch *launch)
 {
     char found[PATH_MAX];
@@ -136,6 +149,8 @@ static int start_program(const struct launch *launch)
                                : make_start(launch, &start);
     if (searches && way == PROGRAM_BY_SECCOMP)
         start.path = found;
+    if (way == PROGRAM_BY_SECCOMP)
+        keep_descriptor(view, start.path);
     struct room room;
     prepare_start(view, way, true, &start, &room);
     tracks_bequeath(view);
@@ -215,10 +230,9 @@ LIST_HOOK(execl, LIST_PLAIN)
 LIST_HOOK(execlp, LIST_SEARCHED)
 LIST_HOOK(execle, LIST_WITH_VARIABLES)
 
-/* The helper needs the file, so then the descriptor stays open. */
 HOOK(int, fexecve, int fd, words_t argv, words_t environment)
 {
-    char path[32] = "/proc/self/fd/";
+    char path[32] = OWN_DESCRIPTORS;
     struct view *view = library_own_view();
     struct open_start start = {path, argv, environment};
     if (fd < 0 || !is_ours(view, environment))
@@ -229,7 +243,7 @@ HOOK(int, fexecve, int fd, words_t argv, words_t environment)
     prepare_start(view, way, true, &start, &room);
     if (start.path == path)
         return leave_room(&room, NEXT(fexecve)(fd, argv, start.environment));
-    view->call(SYS_fcntl, (long)fd, (long)F_SETFD, 0L);
+    keep_descriptor(view, path);
     return leave_room(&room, NEXT(execve)(start.path, start.argv, start.environment));
 }
 

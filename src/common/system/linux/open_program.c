@@ -207,6 +207,8 @@ enum program_way program_choose(struct view *view, int directory, const struct o
     enum program_way way = program_examine(view, (struct path_at){directory, path}, false);
     if (way == PROGRAM_FAILS || way == PROGRAM_UNWATCHED)
         return way;
+    if (strcmp(path, "/proc/self/exe") == 0) /* the loader, if that has started this program */
+        way = PROGRAM_BY_LIBRARY;
     const int saved_errno = errno;
     const bool has_recorder = way == PROGRAM_BY_LIBRARY
                                   ? is_within_reach(view, record->library, R_OK)
