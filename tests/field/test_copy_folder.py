@@ -143,7 +143,7 @@ def test_the_files_of_a_task_without_output_and_of_a_busy_child_come_back(vm):
 def test_a_child_that_stays_is_named_and_keeps_its_copy(vm, north):
     said = vm.sh("pvm --copy-folder --no-local -S north -np 1 sh -c 'sleep 999 >&- 2>&- &'",
                  status=1).err
-    place, = re.findall(r"sleep still runs in the copy.*, in (\S+);", said)
+    place, = re.findall(r"sleep still runs in the copy.* stays in (\S+) until", said)
     north.sh(f"test -d {place}")
 
 
