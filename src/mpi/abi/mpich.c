@@ -14,6 +14,7 @@ __attribute__((constructor)) static void choose_bounds(void)
 /* Our mpi.h has macros of these names. */
 int *unweighted NAMED("MPI_UNWEIGHTED") = MPI_UNWEIGHTED;
 int *weights_empty NAMED("MPI_WEIGHTS_EMPTY") = MPI_WEIGHTS_EMPTY;
+/* NOLINTNEXTLINE(performance-no-int-to-ptr): the handle is a number */
 MPI_T_pvar_handle all_handles NAMED("MPI_T_PVAR_ALL_HANDLES") = MPI_T_PVAR_ALL_HANDLES;
 
 /* ---- Fortran's special arguments ---- */

@@ -13,8 +13,8 @@ int check_blocks(const struct blocks *blocks, int count)
     if (!blocks->counts.values || !blocks->offsets.values)
         return FAIL(MPI_ERR_ARG, "the array of counts or of displacements is NULL");
     for (int i = 0; i < count; i++) {
-        const MPI_Count length = counts_at(blocks->counts, i);
         /* NOLINTNEXTLINE(*FixedAddressDereference): |blocks| is never MPI_IN_PLACE */
+        const MPI_Count length = counts_at(blocks->counts, i);
         if (blocks->types && length == 0)
             continue;
         /* With a displacement, even MPI_BOTTOM is a place. */

@@ -61,5 +61,6 @@ int api_t_pvar_start(MPI_T_pvar_session session, MPI_T_pvar_handle handle)
 {
     if (users == 0 || !session)
         return tool_fail(MPI_T_ERR_INVALID_SESSION);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the handle is a number */
     return handle == MPI_T_PVAR_ALL_HANDLES ? MPI_SUCCESS : MPI_T_ERR_INVALID_HANDLE;
 }
