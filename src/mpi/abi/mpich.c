@@ -93,6 +93,14 @@ C_NAMES(convert_session, "MPI_Session_f2c");
 C_NAMES(convert_session, "MPI_Session_toint");
 C_NAMES(convert_session, "MPI_Session_fromint");
 
+/* mpi4py asks this to choose its extension. The answer means that this is not the ABI of MPI 5. */
+static int get_abi_version(int *major, int *minor)
+{
+    *major = *minor = -1;
+    return MPI_SUCCESS;
+}
+C_NAMES(get_abi_version, "MPI_Abi_get_version");
+
 static int query_gpu(int kind, int *is_supported)
 {
     *is_supported = false;

@@ -188,6 +188,13 @@ def test_a_run_that_mixes_the_interfaces_is_refused(vm):
     vm.sh("pvm mpirun -n 1 ./loader ./module.so", out="", status=1, err="both Open MPI and MPICH")
 
 
+def test_the_library_denies_having_the_abi_of_mpi_5(vm):
+    ours = library_of(vm.build)
+    vm.write("ask.c", "int MPI_Abi_get_version(int *, int *);\n"
+             "int main(void) { int a, b; return MPI_Abi_get_version(&a, &b) || a != -1; }")
+    vm.sh(f"cc ask.c {ours}/libmpi.so.12 -Wl,-rpath,{ours} && ./a.out", err="")
+
+
 @pytest.mark.parametrize("call, feature", [
     ("MPI_Session_init", "sessions"), ("MPI_Pready", "partitioned communication"),
     ("MPI_Buffer_flush", "the calls of MPI 4.1 and 5.0"),
