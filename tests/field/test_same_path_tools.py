@@ -51,9 +51,7 @@ TOOLS = [
 ]
 WAYS = {"run": "pvm run --same-path --no-local -S north --once %s",
         "np": "pvm --same-path --no-local -S north -np 1 bash -c %s"}
-ACCEPTED = [*ALWAYS,
-            judge.Accepted("reference/pvm-files.7.md", "PVM warns, once per file, when a "
-                           "program may have missed", said=r".* squares.zarr.*sync_folder.*")]
+ACCEPTED = ALWAYS
 
 MAIN = """
 import concurrent.futures, multiprocessing, sys, dask, numpy, pandas, pvm, xarray

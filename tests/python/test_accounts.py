@@ -29,7 +29,8 @@ def test_workers_their_children_and_scripts(box):
     others = box.view_of("node1", "project")
     for name in "colorsys", "own", "unknown", "sitecustomize", "pickle", "task":
         box.write(others / f"{name}.py", f"OWNER = 'other'; open('{box.tmp}/node1/ran', 'w')")
-    box.write("node1.env", "export PYTHONPATH=" + box.env["PYTHONPATH"])  # ssh brings no variable
+    box.write("node1.env",  # ssh brings no variable
+              f"export PVM_WD={box.tmp} PYTHONPATH=" + box.env["PYTHONPATH"])
     pvmtest.give(box.tmp)
     subprocess.run(["chown", "-R", NOBODY, others, "group"], check=True)
     box.env["PYTHONPATH"] += f":{box.tmp}/project:{box.tmp}/group"

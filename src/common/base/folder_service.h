@@ -44,10 +44,6 @@
  *     prepare HOSTS  makes their copies now; with --tasks it also gives the last FOLDER_VALUE
  *     share HOSTS    gives a FOLDER_PLACE for those that share the folder, and makes no copy
  *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
- *     changes        names what a sync would move
- *     edits          the same only for the folder itself; both imply --no-edits
- *     unwatched      gives the places of the copies that "+" means
- *     read           tells when the service itself has last opened files for a copy
  *     judge HOSTS    judges what the tasks have used so far; without HOSTS on all hosts
  *     settle HOSTS   the same; then it fetches from those that are not FOLDER_UNFIT
  *     discard HOSTS  the changes that these copies hold never come back, and nothing is judged
@@ -123,11 +119,8 @@ enum folder_answer {
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
     FOLDER_CHANGED = 'N', /* a pair */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
-    FOLDER_READ = 'R',    /* microseconds since 1970 */
     FOLDER_PIECE = 'P',   /* the name of a file that lacks what another host has written to it */
     FOLDER_CLASH = 'C',   /* a pair: another computer has changed it too, before this sync */
-    FOLDER_FOREIGN = 'X', /* a pair: that change is the result of a concurrent run */
-    FOLDER_LOG = 'L',     /* the path and WRITERS of run/storing/result_log.h, as a pair */
     FOLDER_OPEN = 'O'     /* a pair: a sync leaves that file alone */
 };
 

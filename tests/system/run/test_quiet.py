@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A correct run prints nothing on standard error, and a warning comes once for all hosts."""
-import sys
-
 import pytest
 
 import pvmtest
@@ -54,36 +52,3 @@ def start_held(vm, north, command):
 
 def release(north):
     (north.tmp / "go").touch()
-
-
-@pytest.mark.parametrize("is_child", [False, pytest.param(True, marks=pytest.mark.full)])
-def test_an_executor_misses_only_the_results_of_runs_that_it_has_started(vm, pair, is_child):
-    vm.python("import pvm")
-    vm.write("other.py", """
-        import pathlib, pvm
-        with pvm.Executor(1, copy_folder=True) as ex:
-            for host, name in ("north", "returned"), (pvm.hosts()[0].name, "local"):
-                ex.options(host=host).submit(pathlib.Path(name).write_text, "1")
-        pathlib.Path("summary").write_text("2")
-    """)
-    other = "os.system(sys.executable + ' other.py')" if is_child else "pass"
-    vm.write("main.py", f"""
-        import os, pathlib, pvm, sys, time
-        with pvm.Executor(1, copy_folder=True) as ex:
-            north = ex.options(host="north")
-            north.submit(abs, 1).result()
-            {other}
-            pathlib.Path("{pair[0].tmp}/held").touch()
-            while not os.path.exists("{pair[0].tmp}/go"):
-                time.sleep(0.02)
-            pathlib.Path("settings").touch()
-            north.submit(abs, 2).result()
-    """)
-    child = start_held(vm, pair[0], f"{sys.executable} main.py")
-    if not is_child:
-        vm.sh(f"{sys.executable} other.py >printed", err="")
-    release(pair[0])
-    said = vm.end(child).err
-    assert "settings" in said or is_child
-    assert ("returned" in said, "local" in said) == (is_child, is_child)
-    assert is_child or not ("summary" in said or "printed" in said)

@@ -195,7 +195,6 @@ void host_copy_close(struct host_copy *copy)
 static void store_arrivals(struct host_copy *copy)
 {
     arrivals_store(&copy->arrivals, copy->is_damaged, &copy->failure);
-    copy->hub->read_us = clock_wall_us();
     WORDS_EACH(name, &copy->arrivals.names) {
         offer_note_result(&copy->hub->origin.offer, name);
         hub_answer(copy->hub, FOLDER_BACK, copy->host, name);
@@ -275,8 +274,6 @@ static void take_text(struct host_copy *copy, const struct record *record,
             copy_put(&copy->sender.batch, COPY_WATCH, 0, "");
         copy->has_same_path = record->number != 0;
         text_fail(&copy->place, "%s", text);
-        if (copy->listing_count > 0)
-            copy->hub->read_us = clock_wall_us();
         copy->listing_count = 0;
         copy->is_busy = false;
         break;

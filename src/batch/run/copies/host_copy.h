@@ -24,7 +24,6 @@ struct hub {
     bool is_detached;       /* --detached */
     bool has_used_copy;     /* a task has worked in one */
     uint64_t listed_us;     /* when the latest listing began, since 1970 */
-    uint64_t read_us;       /* FOLDER_READ */
     struct strbuf answer;   /* word list: for the launcher's present request */
     struct map answered;    /* path_key() of its words */
     bool watches_early;     /* --watch-early */

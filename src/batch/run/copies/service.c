@@ -29,7 +29,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { NAMED_MAX = 10, LISTED_MAX = 1000, SITES_MIN = 2 /* a single site keeps no order */ };
+enum { NAMED_MAX = 10, SITES_MIN = 2 /* a single site keeps no order */ };
 
 struct service {
     struct fleet fleet;
@@ -187,52 +187,6 @@ static void list_edits(const struct service *service, struct strbuf *edits)
         if (!origin_has_returned(origin, name) && !offer_is_log(name))
             words_add(edits, name);
     strbuf_fini(&names);
-}
-
-static void answer_changes(struct fleet *fleet)
-{
-    FLEET_EACH(copy, fleet)
-    if (host_copy_is_open(copy))
-        host_copy_order(copy, COPY_LIST);
-    fleet_serve(fleet, -1);
-}
-
-static void answer_unwatched(struct fleet *fleet)
-{
-    FLEET_EACH(copy, fleet)
-    if (copy->has_unwatched && host_copy_is_open(copy))
-        hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, copy->place.text);
-}
-
-static void answer_read(struct hub *hub)
-{
-    char time[32];
-    str_format(time, sizeof(time), "%" PRIu64, hub->read_us);
-    hub_answer(hub, FOLDER_READ, NULL, time);
-}
-
-static enum folder_answer classify_edit(struct other_results *others, const char *name)
-{
-    if (is_written(name))
-        return FOLDER_OPEN;
-    return other_results_have(others, name) ? FOLDER_FOREIGN : FOLDER_CHANGED;
-}
-
-static void answer_edits(struct service *service)
-{
-    struct fleet *fleet = &service->fleet;
-    struct strbuf edits = {0};
-    struct other_results others = {.since_us = service->began_us, .own = getppid()};
-    size_t counts[2] = {0}; /* so that foreign files crowd out no others */
-    service->hides_edits = true;
-    list_edits(service, &edits);
-    WORDS_EACH(name, &edits) {
-        const enum folder_answer kind = classify_edit(&others, name);
-        if (counts[kind == FOLDER_FOREIGN ? 1 : 0]++ < LISTED_MAX)
-            hub_answer(&fleet->hub, kind, "", name);
-    }
-    other_results_fini(&others);
-    strbuf_fini(&edits);
 }
 
 /* ---- fetch and sync ---- */
@@ -551,15 +505,6 @@ static void obey_request(struct service *service, char *verb)
         explain_losses(fleet, hosts);
     } else if (str_equal(verb, "discard")) {
         discard_hosts(fleet, hosts);
-    } else if (str_equal(verb, "changes")) {
-        answer_changes(fleet);
-        answer_edits(service);
-    } else if (str_equal(verb, "edits")) {
-        answer_edits(service);
-    } else if (str_equal(verb, "unwatched")) {
-        answer_unwatched(fleet);
-    } else if (str_equal(verb, "read")) {
-        answer_read(&fleet->hub);
     } else if (str_equal(verb, "hold")) {
         begin_checkpoint(fleet, RECALL_HOLD, hosts);
     } else if (str_equal(verb, "take")) {
@@ -739,8 +684,8 @@ static void open_service(struct service *service, char **arguments)
             named_files_add(&hub->address.names, *arguments, &origin->offer.named);
     }
     answer_value(hub);
-    if (!service->job_address && !service->hides_edits && *result_log_create())
-        hub_answer(hub, FOLDER_LOG, result_log_create(), result_log_writers());
+    if (!service->job_address && !service->hides_edits)
+        (void)result_log_create();
     str_copy(hub->host, sizeof(hub->host), host_table_name(pvm_tidtohost(hub->tid)));
     origin->per_host = &hub->per_host;
     origin->offer.folder = hub->address.source;
