@@ -71,11 +71,11 @@ if have_os
     'input/command.c', 'input/cutter.c', 'input/descriptor.c', 'input/feed.c', 'input/group.c',
     'input/input.c', 'input/source.c', 'input/splitter.c', 'input/table.c',
     'controller/attached.c', 'controller/controller.c', 'controller/description.c',
-    'controller/notes.c', 'controller/dispatch.c', 'controller/gateway.c',
+    'controller/notes.c', 'controller/dispatch.c', 'gateway/gateway.c',
     'controller/handover.c', 'controller/health.c', 'controller/host_folders.c',
     'controller/host_states.c', 'controller/offers.c', 'controller/takeover.c',
-    'controller/pacing.c', 'controller/readd_hosts.c', 'controller/remote.c',
-    'controller/clusters.c', 'controller/cuts.c', 'controller/recruit.c',
+    'controller/pacing.c', 'gateway/readd_hosts.c', 'controller/remote.c',
+    'controller/clusters.c', 'controller/cuts.c', 'gateway/recruit.c',
     'controller/run_status.c', 'controller/interruption.c', 'controller/verdicts.c')
   starter = fs.read('worker/starter.sh').replace('\\', '\\\\').replace('"', '\\"')
   configure_file(input: 'starter_text.h.in', output: 'starter_text.h',

@@ -4,7 +4,7 @@
 
 #include "run/controller/clusters.h"
 #include "run/controller/dispatch.h"
-#include "run/controller/gateway.h"
+#include "run/gateway/gateway.h"
 #include "run/controller/interruption.h"
 #include "run/controller/run_status.h"
 #include "run/controller/takeover.h"

@@ -4,7 +4,7 @@
  *
  *     store -- controller --socket-- gateway --PVM messages-- a worker on each host
  *
- * The controller forks the gateway (run/controller/gateway.h) when the first job waits. The gateway
+ * The controller forks the gateway (run/gateway/gateway.h) when the first job waits. The gateway
  * joins or starts a virtual machine, and announces each worker. The controller then sends that
  * worker a probe, the setup and jobs, and gets output and results (run/controller/dispatch.h).
  *

@@ -33,13 +33,13 @@ enum run_tag {
     TAG_BATCH = 1, /* records */
     TAG_JOIN,      /* worker to gateway: the tid under which it was spawned, its protocol */
     TAG_QUIT,      /* gateway to worker: end the jobs and exit */
-    TAG_SPAWNED,   /* recruiter to gateway: run/controller/recruit.h */
+    TAG_SPAWNED,   /* recruiter to gateway: run/gateway/recruit.h */
     TAG_TASK_EXIT, /* notice */
     TAG_HOST_NEW,  /* notice */
     TAG_HOST_GONE, /* notice */
     TAG_QUESTION,  /* viewer to gateway: jobs/run_report.h */
     TAG_ADOPT,     /* new gateway to worker: its controller's term; run/worker/reattach.h */
-    TAG_REFUSED,   /* recruiter to gateway: run/controller/recruit.h */
+    TAG_REFUSED,   /* recruiter to gateway: run/gateway/recruit.h */
     TAG_DEMAND,    /* both ways between these, for a host with slurm= */
     TAG_STANDBY    /* both ways between a worker and run/launch/standby_feed.h */
 };

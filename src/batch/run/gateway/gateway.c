@@ -2,7 +2,7 @@
 /*
  * Tracks hosts and their workers, and forwards between the workers and the controller.
  *
- * For each chosen host the gateway forks a recruiter (run/controller/recruit.h), because a spawn
+ * For each chosen host the gateway forks a recruiter (run/gateway/recruit.h), because a spawn
  * may block for minutes. Two messages then come, in any order: the recruiter's TAG_SPAWNED with the
  * new tids, and each worker's TAG_JOIN. Only after both does the controller get RECORD_WORKER_NEW.
  * The notice of a worker's end becomes RECORD_WORKER_END, and its host is recruited again.
@@ -10,7 +10,7 @@
  * RECORD_SETTLED says whether workers are still being started. Without it the controller could not
  * tell a run that has no host from a run whose hosts are slow.
  */
-#include "run/controller/gateway.h"
+#include "run/gateway/gateway.h"
 
 #include "base/each.h"
 #include "base/map.h"
@@ -19,8 +19,8 @@
 #include "os/fds.h"
 #include "publish/host_table.h"
 #include "publish/post.h"
-#include "run/controller/readd_hosts.h"
-#include "run/controller/recruit.h"
+#include "run/gateway/readd_hosts.h"
+#include "run/gateway/recruit.h"
 #include "run/mirror/upload.h"
 #include "run/protocol/launch_job.h"
 #include "run/protocol/leader_lock.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Adds missing hosts again, and watches for a suspension of this one. */
-#include "run/controller/readd_hosts.h"
+#include "run/gateway/readd_hosts.h"
 
 #include "base/each.h"
 #include "base/mem.h"
 #include "publish/host_table.h"
-#include "run/controller/recruit.h"
+#include "run/gateway/recruit.h"
 #include "run/util/system.h"
 
 #include <pvm3.h>

@@ -2,8 +2,8 @@
 /* Tries again and again to add the hosts of -H and -S that are missing from the virtual machine,
  * unless somebody has deleted them or they refuse the login. A child process does this, with
  * growing pauses. It also reports to the controller when this host is cut off from the others. */
-#ifndef RUN_CONTROLLER_READD_HOSTS_H
-#define RUN_CONTROLLER_READD_HOSTS_H
+#ifndef RUN_GATEWAY_READD_HOSTS_H
+#define RUN_GATEWAY_READD_HOSTS_H
 
 #include "run/protocol/machine.h"
 

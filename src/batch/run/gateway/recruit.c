@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The recruiter: one spawn of workers, and its report. */
-#include "run/controller/recruit.h"
+#include "run/gateway/recruit.h"
 
 #include "base/facts.h"
 #include "base/mem.h"

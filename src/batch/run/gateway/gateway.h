@@ -8,8 +8,8 @@
  * the gateway ends the workers and leaves the virtual machine. That of a detached run leaves
  * them running, and adopts those that it finds.
  */
-#ifndef RUN_CONTROLLER_GATEWAY_H
-#define RUN_CONTROLLER_GATEWAY_H
+#ifndef RUN_GATEWAY_GATEWAY_H
+#define RUN_GATEWAY_GATEWAY_H
 
 #include "run/protocol/machine.h"
 

@@ -10,8 +10,8 @@
  * that host's last answer, and gets the words of the run's demand (run/controller/clusters.h). It
  * states them, and spawns a worker on each node that was granted.
  */
-#ifndef RUN_CONTROLLER_RECRUIT_H
-#define RUN_CONTROLLER_RECRUIT_H
+#ifndef RUN_GATEWAY_RECRUIT_H
+#define RUN_GATEWAY_RECRUIT_H
 
 #include "run/options/options.h"
 
