@@ -120,7 +120,7 @@ static int fail_with_first(const struct judging *judging, struct strbuf *error)
 {
     struct rd records = written_reader(&judging->verdicts);
     struct journal_record record;
-    struct journal_verdict verdict;
+    struct journal_verdict verdict = {};
     need_memory(journal_next(&records, &record) == JOURNAL_WHOLE &&
                 journal_read_verdict(record.body, &verdict));
     return text_fail(error, "%.*s", (int)rd_left(&verdict.text), (const char *)verdict.text.at);
