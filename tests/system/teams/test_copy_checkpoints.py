@@ -26,8 +26,8 @@ def north(vm, hosts):
 def job(vm, step, options=EACH_COMMIT, hosts="north", size=1):
     """Four steps, each of which runs the script |step| and appends to series.INDEX."""
     vm.write("step", step)
-    return (f"exec pvm --copy-folder {options} --checkpoint saved --no-local -S {hosts} "
-            f"-np {size} ./command_team 4 '. ./step' series")
+    return (f"exec pvm --copy-folder --per-host '~/*' {options} --checkpoint saved --no-local "
+            f"-S {hosts} -np {size} ./command_team 4 '. ./step' series")
 
 
 def await_checkpoint(vm, commit):
