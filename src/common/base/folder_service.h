@@ -25,7 +25,7 @@
  *     --ranks N           the same for MPI ranks, in at most N sites (base/open_record.h)
  *     --watch-early       they are watched even before a host lacks the user's files
  *     --per-host PATTERN  these files are not judged; with '*' no task is watched
- *     --evidence FILE     with FOLDER_BRIEF: keeps what only the user's computer can judge
+ *     --evidence FILE     keeps what only the user's computer can judge; there it is judged
  *     --own-packages      Python's packages are not compared
  *     --watch             hosts report the first change of their copy, whose loss is then a failure
  *     --warned            an earlier start has printed the warning about such a change

@@ -2,6 +2,8 @@
 """`pvm -np` without --copy-folder, on hosts that do not share the user's directory."""
 import pytest
 
+import pvmtest
+
 pytestmark = pytest.mark.faults
 
 THERE = "pvm -np 1 -S north --no-local"
@@ -76,3 +78,41 @@ def test_an_argument_may_name_the_directory_by_its_path(vm, north):
 def test_it_works_in_the_home(vm, north):
     assert vm.sh(f"cd; echo 7 >in; {THERE} cp in out && cat out", out="7\n").err == ""
     assert not (north.home / "out").exists()
+
+
+def test_files_from_outside_are_lent_to_the_host(vm, north):
+    vm.sh("mkdir ~/data; echo 1 >~/data/k; echo 2 >../beside")
+    vm.write("job", "#!/bin/sh\ncat ~/data/k\n")
+    vm.sh(f"{THERE} ./job", status=1, err="--read-only ~/data/k")
+    assert vm.sh(f"{THERE} --read-only ~/data/k ./job", out="1\n").err == ""
+    assert vm.sh(f"{THERE} cat ../beside", out="2\n").err == ""
+    assert not (north.home / "data/k").exists()
+
+
+@pytest.mark.full
+def test_a_detached_launch_keeps_its_verdicts_for_wait_and_fetch(vm, north, hosts):
+    hosts.make("south")
+    vm.sh("echo 1 >~/k; echo old >deck")
+    vm.write("misses", "#!/bin/sh\ncat ~/k 2>/dev/null; true\n")
+    vm.write("shares", "#!/bin/sh\necho $PVM_INDEX >>deck\n")
+    for name, said in ("misses", "--read-only ~/k"), ("shares", "--per-host 'deck'"):
+        vm.sh(f"pvm --detach -np 2 -S north,south ./{name}")
+        vm.sh(f"! pvm runs {name} wait && ! pvm runs {name} fetch", err=said)
+
+
+@pytest.mark.parametrize("has_written", [False, True])
+def test_a_lost_host_fails_the_run_only_if_it_has_written(vm, north, hosts, has_written):
+    hosts.make("south")
+    vm.write("job", f"""
+        #!/bin/sh
+        pvm spawn --follow -north /bin/sh -c '{"echo 1 >out; " * has_written}echo begun; sleep 600'
+        true
+    """)
+    child = vm.begin("pvm -np 1 -S north,south ./job")
+    while b"begun" not in child.stdout.readline():
+        assert child.poll() is None
+    if has_written:  # the agent reports a change within a tenth of a second
+        vm.sh("sleep 1")
+    pvmtest.end_pid(vm.daemons()["north"])
+    done = vm.end(child, status=int(has_written))
+    assert ("north is lost, and the files" in done.err) == has_written

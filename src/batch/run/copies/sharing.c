@@ -10,6 +10,7 @@
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/inventory.h"
+#include "run/copies/verdicts.h"
 #include "run/options/per_host.h"
 #include "run/util/tree.h"
 
@@ -147,7 +148,7 @@ void sharing_answer(struct fleet *fleet)
             continue;
         path->is_told = true;
         if (++count <= TOLD_MAX)
-            hub_answer(hub, FOLDER_VERDICT, nullptr, path->verdict.text);
+            verdicts_answer_shared(hub, path->verdict.text);
     }
     if (count > TOLD_MAX)
         hub_answer(hub, FOLDER_VERDICT, nullptr, "the hosts have shared further files in this way");
@@ -158,7 +159,11 @@ void sharing_answer(struct fleet *fleet)
 static struct path_state find_original(struct search *search, const char *name)
 {
     struct inventory_entry entry;
-    if (!offer_find(&search->fleet->hub.origin.offer, name, &entry) || entry.kind != INVENTORY_FILE)
+    const bool is_listed = offer_find(&search->fleet->hub.origin.offer, name, &entry);
+    if (is_listed && entry.kind == INVENTORY_LINK)
+        return (struct path_state){PATH_OTHER, 0777, strlen(entry.target),
+                                   digest_of_bytes(entry.target, strlen(entry.target))};
+    if (!is_listed || entry.kind != INVENTORY_FILE)
         return (struct path_state){.kind = PATH_UNKNOWN};
     return (struct path_state){PATH_FILE, (uint32_t)entry.permissions & 0777, entry.size_bytes,
                                entry.digest};

@@ -145,7 +145,7 @@ static bool has_only_cleared(const struct path_use *use)
 static bool has_rewritten_equal(const struct path_use *use, const struct path_state *original)
 {
     return use->write_count == 1 && has_any(use, DISCARDS_OLD) && !has_any(use, CLAIMS) &&
-           use->state.kind == PATH_FILE && are_equal(&use->state, original);
+           use->state.kind != PATH_DIRECTORY && are_equal(&use->state, original);
 }
 
 bool sharing_could_matter(const struct path_use *changer, const struct path_state *original)
@@ -244,6 +244,9 @@ static enum conflict_kind judge_writer(const struct path_use *user, const struct
     if (has_any(user, OPEN_HAS_READ_OLD) && has_any(user, OPEN_EXISTED) &&
         !has_read_in_time(user, changer) && !has_rewritten_equal(changer, original))
         return CONFLICT_READ;
+    if (has_any(user, OPEN_WAS_LINK) && has_any(user, OPEN_HAS_LOOKED_FIRST) &&
+        !are_equal(&changer->state, original) && !has_looked_in_time(user, OPEN_LAST_LOOK, changer))
+        return CONFLICT_LOOK;
     if (is_temporary(user) && is_temporary(changer))
         return are_scratch_files(user, changer) ? CONFLICT_NONE : CONFLICT_WRITERS;
     if (are_equal_files(user, changer))

@@ -3,6 +3,7 @@
 #include "run/copies/verdicts.h"
 
 #include "os/clock.h"
+#include "run/verdict/facts.h"
 #include "system/file.h"
 
 #include <errno.h>
@@ -17,6 +18,21 @@ static void fail(struct hub *hub, const char *what, int error, const char *remed
     strbuf_fini(&text);
 }
 
+/* The work that shared a file is in no checkpoint, and is judged again when it is repeated. */
+static void read_deferred(struct hub *hub)
+{
+    struct strbuf bytes = {0};
+    struct fact fact;
+    (void)file_read(hub->evidence_path, SIZE_MAX, &bytes);
+    for (struct rd rest = text_reader(&bytes); fact_read(&rest, &fact);)
+        if (fact.kind != FACT_SHARED)
+            fact_write(&fact, &hub->deferred);
+    if (hub->deferred.length < bytes.length)
+        (void)file_replace(hub->evidence_path, strbuf_text(&hub->deferred), hub->deferred.length,
+                           FILE_SYNCED);
+    strbuf_fini(&bytes);
+}
+
 static void open_judge_away(struct hub *hub, const char *path)
 {
     struct strbuf brief = {0};
@@ -26,40 +42,8 @@ static void open_judge_away(struct hub *hub, const char *path)
         fail(hub, path, errno ? errno : EINVAL, "start the run again");
     hub->site.witness = hub->judge ? witness_open(text_reader(&brief)) : nullptr;
     hub->site.plan.is_away = true;
-    (void)file_read(hub->evidence_path, SIZE_MAX, &hub->deferred);
+    read_deferred(hub);
     strbuf_fini(&brief);
-}
-
-void verdicts_open(struct hub *hub)
-{
-    struct site *site = &hub->site;
-    const char *brief = getenv(FOLDER_BRIEF);
-    if (site->plan.site_count == 0 || words_have(&hub->per_host, "*")) {
-        site->plan = (struct site_plan){.has_same_path = site->plan.has_same_path,
-                                        .may_use_project = site->plan.may_use_project};
-        return;
-    }
-    hub->address.watching = FOLDER_WATCHES_COPIES;
-    hub->judge_plan.directory = hub->address.source;
-    hub->judge_plan.per_host = &hub->per_host;
-    if (brief && hub->evidence_path)
-        open_judge_away(hub, brief);
-    else
-        hub->judge = judge_open(&hub->judge_plan);
-    site->address = &hub->address;
-    site->scene = (struct scene){.kind = SCENE_SHARED};
-    const int error = site->plan.has_order ? site_open(site, hub->address.source) : 0;
-    if (error)
-        fail(hub, "there is no room to record which files the tasks use", error,
-             "make room in the temporary directory, or pass --per-host '*'");
-}
-
-void verdicts_watch_all(struct hub *hub)
-{
-    if (!hub->site.watch.record)
-        return;
-    hub->address.watching = FOLDER_WATCHES_ALL;
-    hub->site.plan.wants_hook = hub->site.watch.record->wants_hook = true;
 }
 
 static void answer_findings(struct hub *hub, struct host_copy *copy,
@@ -82,6 +66,51 @@ static void answer_findings(struct hub *hub, struct host_copy *copy,
     strbuf_fini(&text);
 }
 
+/* The checkpoint of a detached run is resumed on the user's computer. */
+static void judge_deferred(struct hub *hub)
+{
+    struct findings findings = {0};
+    read_deferred(hub);
+    judge_evidence(hub->judge, "a host of the detached run", text_reader(&hub->deferred),
+                   &findings);
+    answer_findings(hub, nullptr, &findings);
+    findings_fini(&findings);
+}
+
+void verdicts_open(struct hub *hub)
+{
+    struct site *site = &hub->site;
+    const char *brief = getenv(FOLDER_BRIEF);
+    if (site->plan.site_count == 0 || words_have(&hub->per_host, "*")) {
+        site->plan = (struct site_plan){.has_same_path = site->plan.has_same_path,
+                                        .may_use_project = site->plan.may_use_project};
+        return;
+    }
+    hub->address.watching = FOLDER_WATCHES_COPIES;
+    hub->judge_plan.directory = hub->address.source;
+    hub->judge_plan.per_host = &hub->per_host;
+    if (brief && hub->evidence_path)
+        open_judge_away(hub, brief);
+    else
+        hub->judge = judge_open(&hub->judge_plan);
+    if (!brief && hub->evidence_path)
+        judge_deferred(hub);
+    site->address = &hub->address;
+    site->scene = (struct scene){.kind = SCENE_SHARED};
+    const int error = site->plan.has_order ? site_open(site, hub->address.source) : 0;
+    if (error)
+        fail(hub, "there is no room to record which files the tasks use", error,
+             "make room in the temporary directory, or pass --per-host '*'");
+}
+
+void verdicts_watch_all(struct hub *hub)
+{
+    if (!hub->site.watch.record)
+        return;
+    hub->address.watching = FOLDER_WATCHES_ALL;
+    hub->site.plan.wants_hook = hub->site.watch.record->wants_hook = true;
+}
+
 /* The file is whole before the answer, and so before a checkpoint is stored. */
 static void store_deferred(struct hub *hub, const struct strbuf *more)
 {
@@ -89,6 +118,16 @@ static void store_deferred(struct hub *hub, const struct strbuf *more)
     if (more->length > 0 &&
         file_replace(hub->evidence_path, hub->deferred.text, hub->deferred.length, FILE_SYNCED) < 0)
         fail(hub, hub->evidence_path, errno, "check the disk");
+}
+
+void verdicts_answer_shared(struct hub *hub, const char *message)
+{
+    struct strbuf bytes = {0};
+    hub_answer(hub, FOLDER_VERDICT, nullptr, message);
+    if (hub->site.plan.is_away)
+        fact_write(&(struct fact){.kind = FACT_SHARED, .path = "/", .detail = message}, &bytes);
+    store_deferred(hub, &bytes);
+    strbuf_fini(&bytes);
 }
 
 void verdicts_take_report(struct hub *hub, struct host_copy *copy, struct rd bytes,

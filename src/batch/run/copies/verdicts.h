@@ -13,6 +13,8 @@ void verdicts_watch_all(struct hub *hub);
  * |asked_us| since 1970. */
 void verdicts_take_report(struct hub *hub, struct host_copy *copy, struct rd bytes,
                           uint64_t asked_us);
+/* Answers a verdict of run/copies/sharing.h. */
+void verdicts_answer_shared(struct hub *hub, const char *message);
 void verdicts_read_own_site(struct hub *hub, bool has_ended);
 
 #endif

@@ -36,6 +36,7 @@ enum fact_kind {
     FACT_REMOVAL,
     FACT_PACKAGE, /* |path| holds Python's packages; |detail| is "NAME VERSION" */
     FACT_GAP,     /* the record is incomplete; |detail| says why */
+    FACT_SHARED,  /* tasks have shared a file between their copies; |detail| is the verdict */
     FACT_KINDS
 };
 

@@ -399,9 +399,10 @@ static enum fault try_fact(struct trial *trial, struct strbuf *deferred)
     bool is_decided = false;
     if (dated.kind == FACT_GAP)
         return dated.flags & FACT_IS_OF_PROGRAM ? FAULT_UNWATCHABLE : FAULT_GAP;
+    const bool is_shared = dated.kind == FACT_SHARED; /* it is deferred, so that a fetch fails */
     if (!trial->judge->is_away)
-        return judge_at_home(trial);
-    const enum fault fault = judge_away(trial, &is_decided);
+        return is_shared ? FAULT_SHARED : judge_at_home(trial);
+    const enum fault fault = is_shared ? FAULT_NONE : judge_away(trial, &is_decided);
     dated.flags |= FACT_IS_DATED;
     dated.time_us = trial->used_us;
     if (!is_decided)

@@ -50,6 +50,7 @@ static const char *const patterns[] = {
                            "line %F into .pvmignore",
     [FAULT_GAP] = "could not be watched on %H, because %I; to run unwatched, use %A",
     [FAULT_UNWATCHABLE] = "could not be watched on %H, because %I; to run unwatched, use %A",
+    [FAULT_SHARED] = "has shared a file between hosts: %I",
     [FAULT_WRITTEN] = "wrote %F on %H, where it stays; %R, or leave it there with %P",
     [FAULT_REMOVED] = "removed %F on %H, but yours is still there; if that is intended, use %P"};
 

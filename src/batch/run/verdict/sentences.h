@@ -29,6 +29,7 @@ enum fault {
     FAULT_GAP,
     /* Running elsewhere does not mend the rest. */
     FAULT_UNWATCHABLE,
+    FAULT_SHARED,
     FAULT_WRITTEN,
     FAULT_REMOVED
 };

@@ -232,7 +232,8 @@ bool folder_copies_open(struct launch *launch)
     text_addf(&request, "prepare%s", strbuf_text(&launch->rank_hosts));
     if (!launch->has_ranks)
         host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
-    bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer);
+    bool is_ready = start_service(launch, &answer) && tell_results(launch, &answer) &&
+                    shared_files_take(&answer);
     if (is_ready) {
         text_cut(&answer, 0);
         is_ready = folder_client_ask(&client, request.text, &answer);

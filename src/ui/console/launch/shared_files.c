@@ -85,13 +85,13 @@ static bool may_use_late_hosts(const struct launch *launch)
 static void add_evidence_option(struct strbuf *options)
 {
     const struct launch *launch = run.launch;
-    if (!getenv(FOLDER_EVIDENCE))
-        return;
     if (!*run.evidence && launch->saver) {
         path_format(run.evidence, "%s/" STORE_NAME ".evidence", launch->checkpoint.folder);
         if (!saver_has_checkpoint(launch->saver))
             unlink(run.evidence);
     }
+    if (!getenv(FOLDER_EVIDENCE) && access(run.evidence, F_OK) < 0)
+        return;
     words_add(options, "--evidence");
     words_add(options, launch->saver ? run.evidence : getenv(FOLDER_EVIDENCE));
 }
@@ -164,9 +164,9 @@ static bool hand_over_evidence(bool has_succeeded)
 {
     struct strbuf bytes = {0};
     const char *path = getenv(FOLDER_EVIDENCE);
-    if (!path || !*run.evidence || file_read(run.evidence, SIZE_MAX, &bytes) < 0)
+    if (!*run.evidence || file_read(run.evidence, SIZE_MAX, &bytes) < 0)
         return true;
-    const bool is_stored = file_replace(path, bytes.text, bytes.length, FILE_SYNCED) == 0;
+    const bool is_stored = !path || file_replace(path, bytes.text, bytes.length, FILE_SYNCED) == 0;
     if (!is_stored)
         out_explain("cannot write %s: %s; check the disk", path, strerror(errno));
     else if (has_succeeded)
