@@ -90,16 +90,10 @@ def check_others(trial, host):
     return keys
 
 
-def judge_pieces(trial):
-    """pvm-checkpoint(5): "If several hosts write different contents to one file, a checkpoint has
-    only one piece of it under its name. PVM warns of that, and does not resume"."""
-    if trial.got.status == 0:
-        raise Wrong("a team has resumed from one piece of a file")
-    trial.expect(f"does not resume from .*: several hosts wrote {COMMON}, ",
-                 "a failure with another message")
-    rules.check_new_contents(trial)
+def judge_shared(trial):
+    """pvm-mpirun(1): the run "fails if one host changes a path that another uses in any way"."""
     rules.check_strangers(trial)
-    return {"failed: a checkpoint has one piece of a file"}
+    return {"failed: several hosts have written a file"}
 
 
 def judge(site, case, before, wanted, got):
@@ -107,8 +101,8 @@ def judge(site, case, before, wanted, got):
     trial = rules.Trial(case, before, wanted, got)
     rules.check_old_contents(trial)
     written = set(trial.written)
-    if case.turn == "restart" and trial.events("struck") and COMMON in trial.changes:
-        return judge_pieces(trial)
+    if got.status != 0 and COMMON in trial.changes and f"--per-host '{COMMON}'" in got.err:
+        return judge_shared(trial)
     if got.status == 0:
         if trial.events("cleaned") or case.hazard == "full host":
             raise Wrong("a damaged or missing copy is no failure")

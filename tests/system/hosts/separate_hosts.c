@@ -13,8 +13,9 @@ enum { TAG = 1, DECIMAL = 10, LINE_BYTES = 32 };
 
 static int own_number(void)
 {
-    char line[LINE_BYTES] = "";
-    FILE *file = fopen("number", "r");
+    char line[LINE_BYTES] = "", path[FILENAME_MAX];
+    (void)snprintf(path, sizeof(path), "%s/number", getenv("HOME"));
+    FILE *file = fopen(path, "r");
     if (!file)
         return 0;
     const int number = fgets(line, sizeof(line), file) ? (int)strtol(line, NULL, DECIMAL) : 0;

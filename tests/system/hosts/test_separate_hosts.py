@@ -116,7 +116,7 @@ def test_pvm_brings_itself_to_the_hosts_where_c_programs_spawn_or_start_as_a_gro
             assert not added.bed.path(host, path).exists()
     added.sh(f"cc '{SOURCE}.c' -o sum -lgpvm3 $(pkg-config --cflags --libs pvm3)")
     assert added.result_of(sshbed.HOME + "/sum") == "222\n"
-    assert added.result_of("pvm", "-np", 3, "./sum", "together", in_own_folder=SERVERS) == "111\n"
+    assert added.result_of("pvm", "-np", 3, "./sum", "together") == "111\n"
 
 
 def test_a_fortran_program_spawns_its_workers_and_exchanges_messages(added):
