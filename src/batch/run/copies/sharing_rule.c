@@ -334,19 +334,28 @@ static bool has_listed_in_time(const struct path_use *lister, const struct path_
            !is_meant_to_precede(listing, event_of(changer, OPEN_LAST_USE));
 }
 
+/* True if the lister's own copy has changed likewise, and no listing can have come in between. */
+static bool has_followed(const struct path_use *lister, const struct path_use *own,
+                         const struct path_use *changer)
+{
+    return own->state.kind == PATH_DIRECTORY || is_temporary(own) ||
+           precedes(event_of(own, OPEN_CHANGED), event_of(lister, OPEN_FIRST_USE)) ||
+           !is_meant_to_precede(event_of(changer, OPEN_UNCHANGED), event_of(own, OPEN_UNCHANGED));
+}
+
 struct conflict sharing_judge_listing(const struct path_use *lister, const struct path_use *uses,
                                       size_t count)
 {
-    struct conflict found = {.kind = CONFLICT_NONE};
-    ARRAY_EACH(use, uses, count) {
-        if (!has_any(lister, OPEN_HAS_LISTED) || !has_changed_name(use))
-            continue;
-        if (use->place == lister->place) /* its own copy has changed likewise */
-            return (struct conflict){.kind = CONFLICT_NONE};
-        if (!has_listed_in_time(lister, use))
-            found = (struct conflict){.kind = CONFLICT_LISTING, .user = lister, .changer = use};
-    }
-    return found;
+    const struct path_use *own = nullptr;
+    ARRAY_EACH(use, uses, count)
+        if (use->place == lister->place && has_changed_name(use))
+            own = use;
+    ARRAY_EACH(use, uses, count)
+        if (has_any(lister, OPEN_HAS_LISTED) && use->place != lister->place &&
+            has_changed_name(use) && !(own && has_followed(lister, own, use)) &&
+            !has_listed_in_time(lister, use))
+            return (struct conflict){.kind = CONFLICT_LISTING, .user = lister, .changer = use};
+    return (struct conflict){.kind = CONFLICT_NONE};
 }
 
 struct conflict sharing_judge_below(const struct path_use *user, const struct path_use *changer)
