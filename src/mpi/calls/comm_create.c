@@ -107,7 +107,7 @@ static int compare_choices(const void *first, const void *second)
 static int gather_choices(struct comm *parent, const struct comm *comm, int colour, int key,
                           struct choice **all)
 {
-    const struct choice own = {colour, key, comm->context, .rank = parent->group->rank};
+    const struct choice own = {colour, key, comm->context, parent->group->rank, 0};
     const int size = parent->group->size, total = size + comm_remote_size(parent);
     *all = world_calloc((size_t)total, sizeof(own));
     const int error = collective_run(

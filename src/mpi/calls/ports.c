@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Ports and published names. The name of a port is random, and is also that of the mailbox which
- * tells its process and its door. So a port of another virtual machine is never found. */
+ * tells its process and its entrance. So a port of another virtual machine is never found. */
 #include "base/names.h"
 #include "calls/api.h"
 #include "calls/arguments.h"
@@ -26,7 +26,7 @@ constexpr size_t MAILBOX_NAME_BYTES = SERVICE_BYTES_MAX + 32;
 
 struct port {
     struct process_name host;
-    int64_t door;
+    int64_t entrance;
 };
 
 /* ---- ports ---- */
@@ -56,7 +56,7 @@ static int find_port(const char *name, const struct comm *comm, struct port *por
 int api_open_port(struct info *info, char *name)
 {
     TRY(bridge_check_launched(&comm_world));
-    const struct port port = {process_at(world.rank)->name, meeting_new_door()};
+    const struct port port = {process_at(world.rank)->name, meeting_new_entrance()};
     str_format(name, PORT_NAME_BYTES, PORT_PREFIX "%016" PRIx64, rand_u64());
     mailbox_put(name, &port, sizeof(port));
     return MPI_SUCCESS;
@@ -75,7 +75,7 @@ static int await_client(struct bridge *bridge, const char *name, const struct in
     TRY(find_port(name, bridge->local, &port));
     if (!is_own(&port))
         return FAIL(MPI_ERR_PORT, "another process has opened the port. Make that one the root");
-    bridge->meeting = meeting_accept((int)port.door);
+    bridge->meeting = meeting_accept((int)port.entrance);
     return MPI_SUCCESS;
 }
 
@@ -99,7 +99,7 @@ static int await_server(struct bridge *bridge, const char *name, const struct in
     if (process != PROCESS_UNKNOWN && process_at(process)->name.stamp == port.host.stamp &&
         group_rank_of(bridge->local->group, process) != MPI_UNDEFINED)
         return FAIL(MPI_ERR_PORT, "a member of the connecting communicator has opened the port");
-    if (!meeting_connect(&port.host, (int)port.door, &patience, &bridge->meeting))
+    if (!meeting_connect(&port.host, (int)port.entrance, &patience, &bridge->meeting))
         return FAIL(MPI_ERR_PORT,
                     "the port was closed, or the timeout has passed, before its process "
                     "accepted this call");

@@ -109,7 +109,7 @@ static int start_ranks(struct bridge *bridge, const struct wish *wish, int *code
             *code = MPI_SUCCESS;
     }
     if (!error)
-        meeting_connect(&first, DOOR_FOR_PARENT, nullptr, &bridge->meeting);
+        meeting_connect(&first, ENTRANCE_FOR_PARENT, nullptr, &bridge->meeting);
     strbuf_fini(&words);
     mem_free(counts);
     return error;
@@ -156,7 +156,7 @@ void spawn_meet_parents(void)
     if (!world.has_parent)
         return;
     if (bridge_leads(&bridge))
-        bridge.meeting = meeting_accept(DOOR_FOR_PARENT);
+        bridge.meeting = meeting_accept(ENTRANCE_FOR_PARENT);
     bridge_join(&bridge, &comm_parent);
     str_copy(comm_parent->name, sizeof(comm_parent->name), "MPI_COMM_PARENT");
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A door is an odd tag. A knock has the even tag of all later messages. The host answers with an
- * empty one, and the guest then says whether it is still there; one that gives up says so at once.
- * Two processes may knock at each other's doors, so the tag also tells which has chosen it. */
+/* An entrance is an odd tag. An application has the even tag of all later messages. The host
+ * answers with an empty one, and the guest then says whether it is still there; one that gives up
+ * says so at once. Two processes may apply at each other's entrances, so the tag also tells which
+ * has chosen it. */
 #include "runtime/meeting.h"
 
 #include "runtime/aside.h"
@@ -22,7 +23,7 @@ static int new_tag(int offset)
     return (int)(++count * TAG_STRIDE & MESSAGE_TAG_MAX) + offset;
 }
 
-int meeting_new_door(void)
+int meeting_new_entrance(void)
 {
     return new_tag(1);
 }
@@ -58,17 +59,17 @@ static bool is_running(int process)
     return status == PvmOk && processes_find(tid) == process;
 }
 
-struct meeting meeting_accept(int door)
+struct meeting meeting_accept(int entrance)
 {
     world.is_alone = false;
     for (;;) {
-        struct transfer knock;
+        struct transfer application;
         int tag = 0;
         bool is_there = false;
-        post_receive(&knock, meeting_with(MATCH_ANY, door).from, &tag, sizeof(tag));
-        progress_finish(&knock);
-        const struct meeting meeting = meeting_with(knock.entry.envelope.process, tag);
-        if (door == DOOR_FOR_PARENT || is_running(meeting.to.process))
+        post_receive(&application, meeting_with(MATCH_ANY, entrance).from, &tag, sizeof(tag));
+        progress_finish(&application);
+        const struct meeting meeting = meeting_with(application.entry.envelope.process, tag);
+        if (entrance == ENTRANCE_FOR_PARENT || is_running(meeting.to.process))
             meeting_trade(&meeting, "", 0, &is_there, sizeof(is_there));
         if (is_there)
             return meeting;
@@ -83,7 +84,7 @@ static bool is_exhausted(const struct patience *patience, unsigned turn)
 }
 
 /* The poll takes the last packets of an earlier process with the host's tid. */
-bool meeting_connect(const struct process_name *host, int door, const struct patience *patience,
+bool meeting_connect(const struct process_name *host, int entrance, const struct patience *patience,
                      struct meeting *meeting)
 {
     struct transfer answer;
@@ -94,7 +95,7 @@ bool meeting_connect(const struct process_name *host, int door, const struct pat
     *meeting = meeting_with(process, tag);
     post_receive(&answer, meeting->from, &nothing, 0);
     messages_greet(process);
-    send_bytes(meeting_with(process, door).to, &tag, sizeof(tag));
+    send_bytes(meeting_with(process, entrance).to, &tag, sizeof(tag));
     for (unsigned turn = 1; patience && !answer.is_done; turn++) {
         progress_doze(turn);
         if (is_exhausted(patience, turn))

@@ -7,7 +7,7 @@
 #include "console/launch/owned.h"
 #include "console/mpirun/mapping.h"
 
-/* What the launcher knows about the moment of a spawn. The arrays are by computer. */
+/* The request of a spawn, and the state of the ranks. The arrays are by computer. */
 struct spawning {
     const struct strbuf *words;      /* of the request: base/ranks.h */
     const struct launch_part *asker; /* the program of the rank that asks */
