@@ -28,7 +28,7 @@ harnesses = { # dependency, more sources, libraries, rounds of made-up inputs
   'report': [base_dep, [], [], '100000'],
   'machine': [core_dep, [], [core_fake], '1000'],
   'msgs': [wire_dep, [], [], '100000'],
-  'owner': [[system_dep, wire_dep], files('../../src/ui/console/launch/linked.c'), [], '20000'],
+  'owner': [[system_dep, wire_dep], files('../../src/ui/console/tasks/linked.c'), [], '20000'],
   'packf': [client_dep, [], [], '50000'],
   'ps': [base_dep, files('../../src/common/system/posix/proctable.c'), [], '20000'],
   'run_report': [jobs_dep, [], [], '20000'],

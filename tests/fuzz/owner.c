@@ -4,7 +4,7 @@
 #include "base/owner.h"
 #include "base/folder_service.h"
 #include "base/mem.h"
-#include "console/launch/linked.h"
+#include "console/tasks/linked.h"
 #include "system/traits.h"
 #include "wire/caller.h"
 

@@ -18,7 +18,7 @@ console_sources = files(
   'launch/allocations.c',
   'launch/catch.c', 'launch/follow.c', 'launch/inherit.c', 'launch/launch.c', 'launch/lines.c',
   'launch/detach.c', 'launch/options.c',
-  'launch/job_hosts.c', 'launch/linked.c', 'launch/owned.c',
+  'launch/job_hosts.c', 'tasks/linked.c', 'launch/owned.c',
   'launch/folder_copies.c', 'launch/recoveries.c',
   'launch/shared_files.c', 'launch/spawning.c', 'launch/start.c',
   'launch/stuck.c', 'launch/verdict.c', 'launch/mpirun.c', 'launch/rank_hosts.c', 'launch/ranks.c',

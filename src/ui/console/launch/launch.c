@@ -18,7 +18,7 @@
 #include "console/launch/inherit.h"
 #include "console/common/inquire.h"
 #include "console/common/usage.h"
-#include "console/launch/linked.h"
+#include "console/tasks/linked.h"
 #include "console/launch/mpirun.h"
 #include "console/launch/options.h"
 #include "console/launch/shared_files.h"

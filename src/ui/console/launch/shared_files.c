@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "console/checkpoint/store.h"
 #include "console/common/out.h"
-#include "console/launch/linked.h"
+#include "console/tasks/linked.h"
 #include "run/protocol/folder_client.h"
 #include "run/options/per_host.h"
 #include "system/file.h"

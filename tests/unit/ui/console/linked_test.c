@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tells MPI programs from others, in files of each word size and byte order. */
-#include "console/launch/linked.h"
+#include "console/tasks/linked.h"
 
 #include "tap.h"
 

@@ -2,7 +2,7 @@
 console_src = meson.project_source_root() / 'src/ui/console'
 foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'common/job': [],
                        'common/reader': [], 'launch/lines': [],
-                       'launch/linked': [], 'launch/verdict': ['common/job.c'],
+                       'tasks/linked': [], 'launch/verdict': ['common/job.c'],
                        'tasks/spawnopts': ['common/line.c'], 'checkpoint/format': []}
   name = fs.name(unit)
   sources = [name + '_test.c', console_src / (unit + '.c')]

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Tells an MPI program by the libraries that its file names. This file does no I/O. */
-#ifndef CONSOLE_LAUNCH_LINKED_H
-#define CONSOLE_LAUNCH_LINKED_H
+#ifndef CONSOLE_TASKS_LINKED_H
+#define CONSOLE_TASKS_LINKED_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Looks for MPI among the needed libraries of an ELF file, or in a static one's text. */
-#include "console/launch/linked.h"
+#include "console/tasks/linked.h"
 
 #include "base/elf.h"
 #include "base/str.h"
