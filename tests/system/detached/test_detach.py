@@ -93,7 +93,7 @@ def test_printed_output_is_kept_in_order_until_it_is_fetched_and_wait_counts_the
     assert [job[key] for key in ("job", "status", "last_lines")] == [2, "exit status 1",
                                                                      "1\nno\n"]
     desk.sh("pvm runs s", "s: {command}\nfinished: 3 of 3 done, 1 failed\nthe results are kept in "
-            "{results}\njob 2 failed on {host} (exit status 1): {0[command]}\n    no\n"
+            "{results}\njob 2 failed on {host} (exit status 1): {0[command]}\n    1\n    no\n"
             .format(job, **run))
     desk.sh("echo quit | pvm")
     assert as_json(desk, "s") == run and as_json(desk)["failed"] == 1

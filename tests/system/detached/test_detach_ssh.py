@@ -55,7 +55,8 @@ class User:
                       for word in path.read_text().split())
 
     def begin(self, name, hosts, inputs):
-        said = self.sh("pvm run --detach --name %s -S %s --no-local -j1 --copy --results %s ./job "
+        said = self.sh("pvm run --detach --name %s -S %s --no-local -j1 --copy --results %s "
+                       "--per-host starts --per-host go ./job "
                        "::: %s" % (name, ",".join(hosts), name, inputs))
         pvmtest.wait_until(lambda: len(self.starts()) == len(hosts), "the jobs run", LIMIT_S)
         return said

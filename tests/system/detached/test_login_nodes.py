@@ -58,7 +58,8 @@ def cluster():
         write(bed.home("laptop") / "work/job", JOB)
         pvmtest.give(bed.home("laptop"))
         bed.lead_to("login1")
-        bed.do("pvm run --detach --name sweep -S hpc --no-local -j1 ./job ::: 1 2")
+        bed.do("pvm run --detach --name sweep -S hpc --no-local -j1 --per-host '~/*' "
+               "./job ::: 1 2")
         wait_until(bed.starts, "a job runs")
         bed.crash("laptop")
         yield bed

@@ -237,7 +237,7 @@ def test_ranks_are_not_repeated_when_only_their_worker_is_lost(vm, hosts):
         echo "start ${PVM_RESUMED:-0}" >>~/starts
         [ -n "$PVM_RESUMED" ] || exec sleep 600
     """)
-    vm.sh("pvm mpirun --detach --name sim --restart --host north ./job",
+    vm.sh("pvm mpirun --detach --name sim --restart --host north --per-host starts ./job",
           err="stops if its first host is lost")
     pvmtest.wait_until((north.home / "starts").exists, "the rank runs", 60)
     console, = [pid for pid in vm.processes()
