@@ -16,7 +16,8 @@ from collections.abc import Iterator
 from points import Points
 
 TABLE = "tools/rooms.txt"
-NOT_CODE = re.compile(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|/\*.*?\*/', re.S)
+NOT_CODE = re.compile(r'"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])*\'|/\*.*?\*/'
+                      r"|\[\[[\w:]+\]\] *", re.S)  # the last is an attribute
 FUNCTION = re.compile(r"^(?![\w ]*\b(?:static|typedef)\b)"
                       r"(?:\w[\w ]*?[ *]+(?=\w+\((?!\*))"
                       r"|(?:\w+_handler|performer) (?=\w+;))"

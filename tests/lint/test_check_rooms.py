@@ -53,6 +53,8 @@ FAULTS = [
      "one.h has for_all()"),
     ("a function that its header lacks", "src/a/low/one.c", "_Noreturn void more(void)",
      "one.c has more(), but low/one.h has not"),
+    ("a function with an attribute", "src/a/low/two.h", "[[nodiscard]] int more(void);",
+     "two.h has more(), but low/two.c has not"),
     ("a room that does not exist", "tools/rooms.txt", "src/a: lwo .", "the room lwo has no file"),
     ("a field of another file", "src/daemon/core/node.h", "x->lead", "node.h touches node->lead"),
     ("a private header of the core", "src/a/main.c", '#include "core/master.h"',

@@ -14,7 +14,7 @@ struct descriptor;
 struct request;
 struct stage;
 
-/* What a call gets in place of a buffer, and perhaps of its count and datatype. */
+/* The arguments that a call gets in place of a buffer, and perhaps of its count and datatype. */
 struct buffer_use {
     void *items;
     MPI_Count count;

@@ -66,7 +66,7 @@ FIXED_TYPES = {
 INT_TYPES = {"int", "bool", "index", "weight", "errcode"}
 # In Fortran each of these has a hidden length.
 TEXT_TYPES = {"string", "strings", "arguments"}
-# What these types are in a call's plain form, in its large form, and in its api_ function.
+# The meaning of these types in a call's plain form, in its large form, and in its api_ function.
 WIDENED_TYPES = {"count": ("int", "Count", "Count"), "disp": ("int", "Aint", "Aint"),
                  "span": ("Aint", "Count", "Aint")}
 POINTED_TYPES = {"buffer": "void", "string": "char", "Status": "MPI_Status"}

@@ -15,7 +15,7 @@
 
 enum { DIRECTORIES = 16, TEXT_BYTES = 256 };
 
-/* What a rank has left open in one directory. */
+/* The files that a rank has left open in one directory. */
 static struct held {
     int fd;
     FILE *stream;

@@ -38,7 +38,7 @@ def furnish(folder, has_file):
 
 
 def outcome_of(folder, output):
-    """What the steps have seen, and what they have left."""
+    """The lines that the steps have printed, and the files that they have left."""
     seen = sorted(line for line in output.splitlines() if line.startswith(folder.name + " "))
     left = {str(path.relative_to(folder)): os.readlink(path) if path.is_symlink() else
             path.read_text() for path in folder.rglob("*") if path.is_symlink() or path.is_file()}

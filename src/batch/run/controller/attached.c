@@ -330,7 +330,7 @@ int attached_run(const struct plan *plan, struct feed *feed, struct output *outp
 {
     struct attached run = {.feed = feed, .output = output, .input_state = INPUT_JOB};
     struct judge *judge = judge_open(&(struct judge_plan){
-        .door = DOOR_JOBS, .directory = plan->folders.text, .per_host = &plan->options->per_host});
+        .work = WORK_JOBS, .directory = plan->folders.text, .per_host = &plan->options->per_host});
     const struct result_store store = {.self = &run,
                                        .keeps_order = output->options->keep_order &&
                                                       output_has_order(output),

@@ -10,7 +10,7 @@
 #ifndef RUN_CONTROLLER_ATTACHED_H
 #define RUN_CONTROLLER_ATTACHED_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/input/feed.h"
 #include "run/output/output.h"
 

@@ -9,7 +9,7 @@
 #include "pool/slurm_retry.h"
 #include "run/controller/cuts.h"
 #include "run/controller/interruption.h"
-#include "run/files/slurm_script.h"
+#include "run/plan/slurm_script.h"
 #include "run/util/tree.h"
 #include "wire/tid.h"
 

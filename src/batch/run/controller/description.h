@@ -4,7 +4,7 @@
 #ifndef RUN_CONTROLLER_DESCRIPTION_H
 #define RUN_CONTROLLER_DESCRIPTION_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 /* Begins as zeros. */
 struct description {

@@ -14,7 +14,7 @@
 #include "base/shell_status.h"
 #include "os/clock.h"
 #include "run/controller/cuts.h"
-#include "run/files/run_outside.h"
+#include "run/plan/run_outside.h"
 #include "run/output/last_output.h"
 #include "wire/tid.h"
 

@@ -2,7 +2,7 @@
 /*
  * Hands the files of a failed attempt over to the job's next one, wherever that runs.
  *
- * An attempt in a temporary folder gets them by run/files/carry_over.h. One in the run's very
+ * An attempt in a temporary folder gets them by run/plan/carry_over.h. One in the run's very
  * folder finds them where the store has put them. In a detached run that takes a while, so the job
  * is held: it has its slot in the queue, but its worker does not know of it yet.
  */
@@ -12,7 +12,7 @@
 #include "jobs/steering.h"
 #include "run/controller/health.h"
 #include "run/controller/result_store.h"
-#include "run/files/carry_over.h"
+#include "run/plan/carry_over.h"
 #include "run/protocol/used_files.h"
 
 /* Begins as zeros, but for the first four members. */

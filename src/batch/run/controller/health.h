@@ -62,7 +62,7 @@ struct attempt {
     const char *error; /* of a failure, in a line; may be NULL */
 };
 
-/* What becomes of a job after an attempt. */
+/* The fate of a job after an attempt. */
 enum sequel { SEQUEL_FINAL, SEQUEL_RETRY, SEQUEL_OPEN };
 enum repute { REPUTE_GOOD, REPUTE_JUST_FAILED, REPUTE_SUSPECT /* or it yields or rests */ };
 

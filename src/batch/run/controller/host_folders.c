@@ -4,10 +4,10 @@
 
 #include "os/clock.h"
 #include "os/ssh_keys.h"
-#include "run/files/read_only_advice.h"
-#include "run/files/run_outside.h"
+#include "run/plan/read_only_advice.h"
+#include "run/plan/run_outside.h"
 #include "run/util/first_names.h"
-#include "run/files/stale.h"
+#include "run/plan/stale.h"
 #include "run/storing/result_log.h"
 #include "run/util/tree.h"
 #include "system/file.h"

@@ -17,8 +17,8 @@
 #ifndef RUN_CONTROLLER_HOST_FOLDERS_H
 #define RUN_CONTROLLER_HOST_FOLDERS_H
 
-#include "run/files/renewal.h"
-#include "run/files/snapshot.h"
+#include "run/plan/renewal.h"
+#include "run/plan/snapshot.h"
 #include "run/mirror/hashing.h"
 #include "run/protocol/display.h"
 #include "run/protocol/job.h"

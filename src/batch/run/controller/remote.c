@@ -5,7 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "durable/locator.h"
-#include "run/files/run_outside.h"
+#include "run/plan/run_outside.h"
 #include "run/protocol/launch_job.h"
 #include "wire/tid.h"
 

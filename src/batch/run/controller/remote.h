@@ -6,7 +6,7 @@
 #include "durable/replication.h"
 #include "jobs/tenure.h"
 #include "run/controller/offers.h"
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/protocol/display.h"
 #include "run/protocol/job.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Has the jobs watched, and decides what follows from a bad verdict on their files
- * (run/verdict/judge.h, run/files/stale.h).
+ * (run/verdict/judge.h, run/plan/stale.h).
  *
  * A host on which a job has read a wrong file is lost to the run. Its witness reports that file
  * only once, so every job that it has not finished yet is suspect, and runs again elsewhere. Such a
@@ -14,7 +14,7 @@
 
 #include "run/controller/host_folders.h"
 #include "run/controller/result_store.h"
-#include "run/files/stale.h"
+#include "run/plan/stale.h"
 
 struct verdicts {
     const struct plan *plan;

@@ -16,18 +16,6 @@
 
 enum { LISTINGS_MAX = 3 }; /* a file that still changes then is a log, or the like */
 
-void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text)
-{
-    struct strbuf word = {0};
-    if (host)
-        text_addf(&word, "%c%s" FOLDER_SEPARATOR "%s", (int)code, host, text);
-    else
-        text_addf(&word, "%c%s", (int)code, text);
-    if (set_add(&hub->answered, path_key(word.text)))
-        words_add(&hub->answer, word.text);
-    strbuf_fini(&word);
-}
-
 bool host_copy_is_open(const struct host_copy *copy)
 {
     return copy->place.length > 0 && !copy->is_closing;
@@ -164,7 +152,11 @@ static void take_report(struct host_copy *copy, const struct record *record)
 {
     if (copy->awaited_reports > 0)
         copy->awaited_reports--;
-    verdicts_take_report(copy->hub, copy, record->body, record->number);
+    const struct reporter reporter = {.host = copy->host,
+                                      .place = host_copy_place(copy),
+                                      .report = &copy->report,
+                                      .unfit = &copy->unfit};
+    verdicts_take_report(copy->hub, &reporter, record->body, record->number);
 }
 
 /* A copy that is recalled only at its end returns whole files, as a job does. */

@@ -5,38 +5,9 @@
 #define RUN_COPIES_HOST_COPY_H
 
 #include "run/copies/arrivals.h"
-#include "run/copies/site.h"
-#include "run/copies/usage.h"
-#include "run/files/read_only.h"
+#include "run/copies/hub.h"
 #include "run/mirror/upload.h"
 #include "run/protocol/copy_records.h"
-#include "run/verdict/judge.h"
-
-/* The service's state, as far as the copies need it. */
-struct hub {
-    int tid; /* of the service */
-    struct folder_address address;
-    struct read_only read_only;
-    struct strbuf greeting; /* body of COPY_BEGIN */
-    struct origin origin;
-    bool watches_copies;    /* --watch */
-    bool has_told_change;   /* --warned */
-    bool is_detached;       /* --detached */
-    bool has_used_copy;     /* a task has worked in one */
-    uint64_t listed_us;     /* when the latest listing began, since 1970 */
-    struct strbuf answer;   /* word list: for the launcher's present request */
-    struct map answered;    /* path_key() of its words */
-    bool watches_early;     /* --watch-early */
-    struct strbuf per_host; /* word list: the patterns of that option */
-    struct judge_plan judge_plan;
-    struct judge *judge;       /* nullptr if no task is watched */
-    const char *evidence_path; /* --evidence */
-    struct strbuf deferred;    /* its contents */
-    char host[256];
-    struct site site; /* of the service's computer; its plan is the model for the others */
-    struct site_report report;
-    struct usage usage;
-};
 
 struct copy_waiter {
     int tid;
@@ -82,9 +53,6 @@ struct host_copy {
     bool is_home;     /* its last recall is over, or a sync has settled its loss */
     bool has_ended;   /* its agent */
 };
-
-/* Adds a word to the answer, unless that has it. A |host| that is not NULL makes it a pair. */
-void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text);
 
 /* True if it is made, and its agent takes orders. */
 bool host_copy_is_open(const struct host_copy *copy);

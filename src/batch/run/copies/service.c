@@ -575,12 +575,12 @@ static void serve_requests(struct service *service)
 
 /* ---- the start ---- */
 
-static void choose_door(struct service *service, enum verdict_door door, uint32_t site_count)
+static void choose_work(struct service *service, enum work_kind work, uint32_t site_count)
 {
     struct hub *hub = &service->fleet.hub;
-    hub->judge_plan.door = door;
+    hub->judge_plan.work = work;
     hub->site.plan.site_count = MAX_OF(site_count, (uint32_t)SITES_MIN);
-    hub->site.plan.has_order = hub->origin.sorts_versions = door != DOOR_CALLS;
+    hub->site.plan.has_order = hub->origin.sorts_versions = work != WORK_CALLS;
     service->hides_edits = true;
 }
 
@@ -616,11 +616,11 @@ static char **take_options(struct service *service, char **words)
         else if (str_equal(*words, "--leave-out") && words[1])
             hub->origin.offer.left_out = *++words;
         else if (str_equal(*words, "--calls"))
-            choose_door(service, DOOR_CALLS, 0);
+            choose_work(service, WORK_CALLS, 0);
         else if (str_equal(*words, "--tasks"))
-            choose_door(service, DOOR_TASKS, 0);
+            choose_work(service, WORK_TASKS, 0);
         else if (str_equal(*words, "--ranks") && words[1])
-            choose_door(service, DOOR_RANKS, (uint32_t)strtoul(*++words, NULL, 10));
+            choose_work(service, WORK_RANKS, (uint32_t)strtoul(*++words, NULL, 10));
         else if (str_equal(*words, "--watch-early"))
             hub->watches_early = true;
         else if (str_equal(*words, "--own-packages"))

@@ -472,7 +472,7 @@ static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags
     return !is_software;
 }
 
-/* What lies behind a link has other names, so the link counts as a listing too. */
+/* The files behind a link have other names, so the link counts as a listing too. */
 static void answer_use(struct hub *hub, struct used_path *path)
 {
     enum { READS = OPEN_HAS_READ | OPEN_HAS_MISSED | OPEN_HAS_LISTED | OPEN_WAS_LINK };

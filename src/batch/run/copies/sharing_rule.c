@@ -96,7 +96,7 @@ static bool is_amid_changes(struct event event, const struct path_use *changer)
            !is_known_at(event_of(changer, OPEN_LAST_CHANGE), event);
 }
 
-/* ---- what a site has done ---- */
+/* ---- the uses at one site ---- */
 
 static bool are_equal(const struct path_state *one, const struct path_state *other)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a site (run/copies/site.h) tells the service: a head with the evidence for
+/* The report of a site (run/copies/site.h) to the service: a head with the evidence for
  * run/verdict/judge.h, and then an item for each path with news. */
 #ifndef RUN_COPIES_SITE_REPORT_H
 #define RUN_COPIES_SITE_REPORT_H

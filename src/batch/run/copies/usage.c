@@ -80,7 +80,7 @@ static bool set_state(struct used_path *path, uint32_t place, const struct path_
     return has_changer;
 }
 
-/* What lies in a renamed directory has no entries, but that directory stands for it. */
+/* The files in a renamed directory have no entries, but that directory stands for them. */
 static bool has_moved_above(const struct usage *usage, const char *name, uint32_t place)
 {
     char above[PATH_BYTES];

@@ -46,22 +46,22 @@ static void open_judge_away(struct hub *hub, const char *path)
     strbuf_fini(&brief);
 }
 
-static void answer_findings(struct hub *hub, struct host_copy *copy,
+static void answer_findings(struct hub *hub, const struct reporter *reporter,
                             const struct findings *findings)
 {
     static const char *const subjects[] = {
-        [DOOR_JOBS] = "job", [DOOR_TASKS] = "task", [DOOR_RANKS] = "rank", [DOOR_CALLS] = "call"};
-    const bool is_unfit = copy && findings->has_bad_read;
+        [WORK_JOBS] = "job", [WORK_TASKS] = "task", [WORK_RANKS] = "rank", [WORK_CALLS] = "call"};
+    const bool is_unfit = reporter->unfit && findings->has_bad_read;
     struct strbuf text = {0};
     if (is_unfit)
-        text_cut(&copy->unfit, 0);
+        text_cut(reporter->unfit, 0);
     WORDS_EACH(message, &findings->messages) {
         text_cut(&text, 0);
-        text_addf(&text, "a %s %s", subjects[hub->judge_plan.door], message);
-        hub_answer(hub, is_unfit ? FOLDER_UNFIT : FOLDER_VERDICT, is_unfit ? copy->host : nullptr,
-                   text.text);
+        text_addf(&text, "a %s %s", subjects[hub->judge_plan.work], message);
+        hub_answer(hub, is_unfit ? FOLDER_UNFIT : FOLDER_VERDICT,
+                   is_unfit ? reporter->host : nullptr, text.text);
         if (is_unfit)
-            words_add(&copy->unfit, text.text);
+            words_add(reporter->unfit, text.text);
     }
     strbuf_fini(&text);
 }
@@ -73,7 +73,7 @@ static void judge_deferred(struct hub *hub)
     read_deferred(hub);
     judge_evidence(hub->judge, "a host of the detached run", text_reader(&hub->deferred),
                    &findings);
-    answer_findings(hub, nullptr, &findings);
+    answer_findings(hub, &(struct reporter){0}, &findings);
     findings_fini(&findings);
 }
 
@@ -130,19 +130,19 @@ void verdicts_answer_shared(struct hub *hub, const char *message)
     strbuf_fini(&bytes);
 }
 
-void verdicts_take_report(struct hub *hub, struct host_copy *copy, struct rd bytes,
+void verdicts_take_report(struct hub *hub, const struct reporter *reporter, struct rd bytes,
                           uint64_t asked_us)
 {
-    struct site_report *report = copy ? &copy->report : &hub->report;
+    struct site_report *report = reporter->report;
     struct findings findings = {0};
     struct rd evidence;
     if (!hub->judge || !site_report_take_head(report, &bytes, asked_us, &evidence))
         return;
-    usage_take(&hub->usage, report, copy ? host_copy_place(copy) : 0, bytes);
+    usage_take(&hub->usage, report, reporter->place, bytes);
     if (rd_left(&evidence) == 0)
         return;
-    judge_evidence(hub->judge, copy ? copy->host : hub->host, evidence, &findings);
-    answer_findings(hub, copy, &findings);
+    judge_evidence(hub->judge, reporter->host, evidence, &findings);
+    answer_findings(hub, reporter, &findings);
     store_deferred(hub, &findings.deferred);
     findings_fini(&findings);
 }
@@ -151,7 +151,8 @@ void verdicts_read_own_site(struct hub *hub, bool has_ended)
 {
     struct strbuf bytes = {0};
     const uint64_t asked_us = clock_wall_us();
+    const struct reporter reporter = {.host = hub->host, .report = &hub->report};
     site_write_report(&hub->site, has_ended, nullptr, &bytes);
-    verdicts_take_report(hub, nullptr, text_reader(&bytes), asked_us);
+    verdicts_take_report(hub, &reporter, text_reader(&bytes), asked_us);
     strbuf_fini(&bytes);
 }

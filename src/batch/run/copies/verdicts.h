@@ -3,15 +3,22 @@
 #ifndef RUN_COPIES_VERDICTS_H
 #define RUN_COPIES_VERDICTS_H
 
-#include "run/copies/host_copy.h"
+#include "run/copies/hub.h"
+
+/* The site from which a report comes. */
+struct reporter {
+    const char *host;
+    uint32_t place;             /* as from host_copy_place() */
+    struct site_report *report; /* its latest */
+    struct strbuf *unfit;       /* gets the words of FOLDER_UNFIT; nullptr for the service's own */
+};
 
 /* Makes the judge, and the record of the service's own computer. Failures go into the answer. */
 void verdicts_open(struct hub *hub);
 /* From now on the tasks in the user's own directory are watched too. */
 void verdicts_watch_all(struct hub *hub);
-/* Takes a report of |copy|'s site, or with nullptr of the service's own. It was asked for at
- * |asked_us| since 1970. */
-void verdicts_take_report(struct hub *hub, struct host_copy *copy, struct rd bytes,
+/* The report was asked for at |asked_us| since 1970. */
+void verdicts_take_report(struct hub *hub, const struct reporter *reporter, struct rd bytes,
                           uint64_t asked_us);
 /* Answers a verdict of run/copies/sharing.h. */
 void verdicts_answer_shared(struct hub *hub, const char *message);

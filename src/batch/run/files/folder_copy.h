@@ -11,7 +11,7 @@
  *
  * The copies are reflinks where the disk has them, or else come from the last run if that has kept
  * them (run/mirror/spares.h). Trees share only run/files/read_only.h.
- * Files that were sent with a job (run/files/renewal.h) take the place of the copy's for that job.
+ * Files that were sent with a job (run/plan/renewal.h) take the place of the copy's for that job.
  *
  * A call that fails sets the problem of the scratch folder.
  */

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-constexpr off_t TURN_OFFSET = 0; /* whoever makes a claim or takes something back holds this byte */
+constexpr off_t TURN_OFFSET = 0; /* locked to make a claim or to take something back */
 
 static struct {
     char path[PLACE_PATH_BYTES];

@@ -28,7 +28,7 @@ struct outside_source {
     bool omits_neighbours;         /* ../NAME means something else there */
 };
 
-/* What to offer. Either list may be nullptr. */
+/* The paths to offer. Either list may be nullptr. */
 struct outside_request {
     const struct strbuf *named;     /* paths of run/files/named_files.h */
     const struct strbuf *read_only; /* the names of run/files/read_only.h */

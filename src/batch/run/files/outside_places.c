@@ -60,7 +60,7 @@ static bool read_below(const struct scratch *scratch, struct rd *offer, const st
     return true;
 }
 
-/* ---- what the host has ---- */
+/* ---- the host's own version ---- */
 
 enum finding { FOUND_SAME, FOUND_OTHER, FOUND_NOTHING };
 

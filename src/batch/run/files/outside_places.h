@@ -5,7 +5,7 @@
  *
  *  - ../NAME goes beside the copy, in its tree.
  *  - A named file that the host has stays the host's. The judge compares it if a job reads it.
- *  - What the host lacks is lent to it at that path (run/files/scratch.h).
+ *  - Files that the host lacks are lent to it at that path (run/files/scratch.h).
  *  - Where the user cannot write, or the host has another version of read-only data, they go into
  *    the *shadow*. That is a second root in the scratch folder, of which each job mounts the parts
  *    that it needs, read-only and for itself alone (system/private_mount.h).

@@ -319,8 +319,8 @@ static struct loan *loan_of(struct scratch *scratch, uint64_t job)
     return entry_make(&scratch->jobs, job, sizeof(struct loan));
 }
 
-/* A folder comes before its content, for which its claim holds too. Whoever removes the scratch
- * folder also takes back the loans. */
+/* A folder comes before its content, for which its claim holds too. The loans are taken back
+ * when the scratch folder is removed. */
 static bool claim_path(struct scratch *scratch, struct loan *loan, const char *name)
 {
     char path[PATH_BYTES];
@@ -636,7 +636,7 @@ static int begin_file(struct scratch *scratch)
     else
         str_format(path, sizeof(path), "%s%s/%s",
                    scratch_tree(scratch, scratch->receiving_job, top), scratch->folder, name);
-    if (note->role == FILE_REMOVED) /* run/files/renewal.h */
+    if (note->role == FILE_REMOVED) /* run/plan/renewal.h */
         return make_parents(path) < 0 || (mkfifo(path, S_IRUSR) < 0 && errno != EEXIST) ? -1 : 0;
     if (!S_ISDIR(note->mode))
         scratch_age_decoy(scratch, note->mtime_ns);

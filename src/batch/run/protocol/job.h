@@ -27,7 +27,7 @@ struct job_stream {
     bool has_gap;     /* |spool| lacks a part */
 };
 
-/* What run/controller/verdicts.h knows of an attempt. */
+/* An attempt, as run/controller/verdicts.h knows it. */
 struct judged_attempt {
     size_t edited_count;    /* as in struct stale_job */
     struct strbuf outdated; /* if it has used an old file: why its result is discarded */

@@ -29,7 +29,7 @@ struct file_writers {
     uint64_t generation; /* advances when an append has to create the file */
 };
 
-/* What one job has done to one file. */
+/* One job's change to one file. */
 struct logged_change {
     uint64_t start_us; /* of the attempt */
     /* Of an append. */

@@ -23,7 +23,7 @@ enum writer_kind {
     WRITER_DEPENDS
 };
 
-/* What one job has done with one file. */
+/* One job's uses of one file. */
 struct writer {
     unsigned uses;
     bool had_file, had_bytes; /* at its start */

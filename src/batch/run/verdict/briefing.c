@@ -93,7 +93,7 @@ void briefing_make(struct brief *brief, const struct judge_plan *plan)
 {
     const char *search = getenv("PATH");
     char python[PATH_BYTES];
-    *brief = (struct brief){.door = plan->door,
+    *brief = (struct brief){.work = plan->work,
                             .keeps_own_packages = plan->keeps_own_packages,
                             .began_us = clock_wall_us()};
     text_addf(&brief->directory, "%s", plan->directory);

@@ -42,7 +42,7 @@ void brief_write(const struct brief *brief, struct strbuf *bytes)
     struct wr out;
     wr_init(&out);
     wr_u8(&out, BRIEF_FORMAT);
-    wr_u8(&out, (uint8_t)brief->door);
+    wr_u8(&out, (uint8_t)brief->work);
     wr_u8(&out, brief->keeps_own_packages);
     wr_u8(&out, brief->has_all_entries);
     wr_u64(&out, brief->began_us);
@@ -55,10 +55,10 @@ bool brief_read(struct brief *brief, struct rd bytes)
 {
     *brief = (struct brief){0};
     struct strbuf *const texts[] = BRIEF_TEXTS(brief);
-    const uint8_t format = rd_u8(&bytes), door = rd_u8(&bytes);
-    if (format != BRIEF_FORMAT || door > DOOR_CALLS)
+    const uint8_t format = rd_u8(&bytes), work = rd_u8(&bytes);
+    if (format != BRIEF_FORMAT || work > WORK_CALLS)
         return false;
-    brief->door = (enum verdict_door)door;
+    brief->work = (enum work_kind)work;
     brief->keeps_own_packages = rd_u8(&bytes) != 0;
     brief->has_all_entries = rd_u8(&bytes) != 0;
     brief->began_us = rd_u64(&bytes);

@@ -5,10 +5,10 @@
 #define RUN_VERDICT_FACTS_H
 
 #include "os/digest.h"
-#include "run/verdict/judge.h"
+#include "run/verdict/work.h"
 
 struct brief {
-    enum verdict_door door;
+    enum work_kind work;
     bool keeps_own_packages;
     bool has_all_entries; /* |entries| is complete */
     uint64_t began_us;    /* since 1970, by her clock */

@@ -150,7 +150,7 @@ static bool was_there(const struct trial *trial, const char *path, const struct 
 {
     const struct brief *brief = &trial->judge->brief;
     const unsigned flags = trial->fact->flags;
-    const bool has_order = brief->door == DOOR_TASKS || brief->door == DOOR_RANKS;
+    const bool has_order = brief->work == WORK_TASKS || brief->work == WORK_RANKS;
     const uint64_t born_us = file_birth_us(path, status);
     if (born_us < brief->began_us)
         return true;

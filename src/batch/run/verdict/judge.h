@@ -7,25 +7,14 @@
  *     judge_brief()      ---- brief ---->   witness_open()
  *     judge_evidence()   <-- evidence ---   witness_testify(), from the record of run/watch
  *
- * Both are plain bytes, which each door carries in its own way. Several pieces of evidence may be
- * joined. A witness reports most facts only once, so a door delivers all evidence, also that of a
- * cancelled job, and before any result that the host sends later. All calls block.
+ * Both are plain bytes, which each caller carries in its own way. Several pieces of evidence may be
+ * joined. A witness reports most facts only once, so the caller delivers all evidence, also that of
+ * a cancelled job, and before any result that the host sends later. All calls block.
  */
 #ifndef RUN_VERDICT_JUDGE_H
 #define RUN_VERDICT_JUDGE_H
 
-#include "run/util/text.h"
-
-/* It chooses the words of a remedy. */
-enum verdict_door { DOOR_JOBS, DOOR_TASKS, DOOR_RANKS, DOOR_CALLS };
-
-struct judge_plan {
-    enum verdict_door door;
-    const char *directory;         /* the real path of her working directory */
-    const struct strbuf *per_host; /* a word list of patterns; may be nullptr */
-    bool keeps_own_packages;       /* Python's packages are not compared */
-    bool is_detached;              /* the brief must also serve judge_open_away() */
-};
+#include "run/verdict/work.h"
 
 enum verdict {
     VERDICT_GOOD,
@@ -37,7 +26,7 @@ enum verdict {
 struct findings {
     bool has_bad_read, has_other; /* both may hold */
     /* A word list of at most a few sentences without a subject, such as "read ~/k.txt on north,
-     * which differs from yours; send yours with ...". The door puts "job 3 " or the like before. */
+     * which differs from yours; send yours with ...". The caller adds one, such as "job 3". */
     struct strbuf messages;
     struct strbuf deferred; /* the evidence that only her computer can judge */
 };

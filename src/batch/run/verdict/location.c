@@ -72,7 +72,7 @@ static bool is_of_pvm(const char *name)
 static bool is_code_of_call(const struct brief *brief, const char *name)
 {
     const char *extension = strrchr(name, '.');
-    return brief->door == DOOR_CALLS && extension &&
+    return brief->work == WORK_CALLS && extension &&
            is_one_of(extension, NAMES(".py", ".pyc", ".so", ".pth"));
 }
 

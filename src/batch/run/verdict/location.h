@@ -5,7 +5,7 @@
 
 #include "run/verdict/facts.h"
 #include "run/verdict/ownership.h"
-#include "run/verdict/witness.h"
+#include "run/verdict/scene.h"
 
 /* Its pointers are borrowed. */
 struct surroundings {

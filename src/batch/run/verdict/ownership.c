@@ -15,7 +15,7 @@ static const char *const *const of_host = NAMES(
     /* shells */
     ".profile", ".bash*", ".z*", ".cshrc", ".tcshrc", ".kshrc", ".login", ".logout", ".inputrc",
     ".config/fish",
-    /* what programs remember of a login */
+    /* the traces that a login leaves */
     ".*history", ".*hst", ".*-hsts", ".viminfo", ".Xauthority", ".ICEauthority", ".rnd",
     ".config/user-dirs.*", ".config/fontconfig", ".fonts.conf", ".config/go/telemetry",
     /* installed software, and where it is */

@@ -74,7 +74,7 @@ static void add_option(const struct brief *brief, const char *option, const char
                        const char *value, struct strbuf *text)
 {
     const int bare = str_has_prefix(value, "~/") ? 2 : 0;
-    if (brief->door == DOOR_CALLS)
+    if (brief->work == WORK_CALLS)
         text_addf(text, "%s=[\"%s\"]", keyword, value);
     else if (strpbrk(value + bare, " \t\"$&()*;<>?[\\`{|"))
         text_addf(text, "%s %.*s'%s'", option, bare, value, value + bare);
@@ -84,7 +84,7 @@ static void add_option(const struct brief *brief, const char *option, const char
 
 static const char *same_path_remedy(const struct brief *brief)
 {
-    return brief->door == DOOR_CALLS ? "use a relative path, or same_path=True"
+    return brief->work == WORK_CALLS ? "use a relative path, or same_path=True"
                                      : "use a relative path, or --same-path";
 }
 
@@ -92,25 +92,25 @@ static const char *copy_remedy(const struct brief *brief)
 {
     if (!brief_has_in_project(brief, brief->directory.text))
         return "PVM does not copy your home, so work in a directory below it";
-    return brief->door == DOOR_CALLS ? "send your directory with copy_folder=True"
+    return brief->work == WORK_CALLS ? "send your directory with copy_folder=True"
                                      : "send your directory with --copy-folder";
 }
 
 static void add_remedy(const struct brief *brief, const struct fact *fact, char letter,
                        const char *file, struct strbuf *text)
 {
-    const bool is_python = brief->door == DOOR_CALLS;
+    const bool is_python = brief->work == WORK_CALLS;
     char package[PATH_BYTES];
     if (strchr("SUR", letter) && brief_has_in_project(brief, fact->path)) {
         text_addf(text, "%s", same_path_remedy(brief));
-    } else if (letter == 'U' && brief->door != DOOR_JOBS) {
+    } else if (letter == 'U' && brief->work != WORK_JOBS) {
         text_addf(text, "bring that host's up to date");
     } else if (letter == 'C' && (brief_has_in_project(brief, fact->path) || *file == '.')) {
         text_addf(text, "%s", copy_remedy(brief));
     } else if (strchr("SUC", letter)) {
         text_addf(text, "send yours with ");
         add_option(brief, "--read-only", "read_only", file, text);
-    } else if (letter == 'R' && brief->door == DOOR_JOBS) {
+    } else if (letter == 'R' && brief->work == WORK_JOBS) {
         text_addf(text, "write it below your working directory, bring it back with ");
         add_option(brief, "--return", "", file, text);
     } else if (letter == 'R') {
@@ -119,7 +119,7 @@ static void add_remedy(const struct brief *brief, const struct fact *fact, char 
         text_addf(text,
                   is_python ? "call sync_folder() first" : "use a run of its own for each step");
     } else if (letter == 'W') {
-        text_addf(text, brief->door == DOOR_JOBS ? "--workdir ." : "wd= in the host's line");
+        text_addf(text, brief->work == WORK_JOBS ? "--workdir ." : "wd= in the host's line");
     } else if (letter == 'P' && fact->kind == FACT_PACKAGE) {
         path_format(package, "%.*s", (int)strcspn(fact->detail, " "), fact->detail);
         add_option(brief, "--per-host", "per_host", package, text);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Words a bad verdict, with its remedy in the spelling of the door. No I/O. */
+/* Words a bad verdict, with its remedy spelled for the kind of work. No I/O. */
 #ifndef RUN_VERDICT_SENTENCES_H
 #define RUN_VERDICT_SENTENCES_H
 

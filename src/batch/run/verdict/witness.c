@@ -346,7 +346,7 @@ static void tell_packages(struct hearing *hearing)
     const char *profile = environment_value((const char *const *)environ,
                                             ENVIRONMENT_PROFILE_NAMES "=");
     char version[PACKAGE_WORD_BYTES], there[PATH_BYTES], top[PATH_BYTES], detail[PATH_BYTES];
-    if (brief->keeps_own_packages || brief->door == DOOR_CALLS || profile)
+    if (brief->keeps_own_packages || brief->work == WORK_CALLS || profile)
         return;
     if (hearing->around.scene->command)
         packages_scan_imports(hearing->around.scene->command, &hearing->witness->imports.modules);

@@ -9,7 +9,7 @@
 #include "run/watch/watch.h"
 #include "run/worker/workplace.h"
 
-/* What the slots share. Begins as zeros. */
+/* The state that the slots share. Begins as zeros. */
 struct watcher {
     enum watching watching;
     struct strbuf per_host, brief; /* of the RECORD_WATCH */

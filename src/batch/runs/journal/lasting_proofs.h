@@ -11,7 +11,7 @@
 #define RUNS_JOURNAL_LASTING_PROOFS_H
 
 #include "durable/locator.h"
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 /* Sets the |folder_proof| and |home_proof| of |plan|, as far as it can. */
 void lasting_proofs_make(const struct locator *locator, struct plan *plan);

@@ -23,7 +23,7 @@ enum predecessor_state outcome_end(const struct outcome *outcome);
 enum run_phase outcome_phase(const struct locator *locator);
 /* True if so many jobs have failed, or succeeded, that |halt| stops the run. */
 bool outcome_reaches_halt(const struct catalog *catalog, const struct halt *halt);
-/* What a |verdict| on |suspect| does to the run. */
+/* The consequence for the run of a |verdict| on |suspect|. */
 enum rejection_kind outcome_rejection(const struct catalog *catalog, enum verdict verdict,
                                       const struct suspect *suspect);
 /* The verdict against the first job that has no better result yet, or NULL. */

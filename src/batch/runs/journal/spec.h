@@ -8,7 +8,7 @@
 #define RUNS_JOURNAL_SPEC_H
 
 #include "durable/catalog.h"
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 struct spec {
     struct strbuf words; /* word list: the arguments of pvm run */

@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "run/files/named_files.h"
-#include "run/files/run_outside.h"
+#include "run/plan/run_outside.h"
 #include "run/mirror/hashing.h"
 #include "run/mirror/mirror.h"
 #include "run/storing/file_receiver.h"

@@ -12,7 +12,7 @@
 #define RUNS_JOURNAL_STAGE_H
 
 #include "durable/locator.h"
-#include "run/files/snapshot.h"
+#include "run/plan/snapshot.h"
 #include "runs/journal/request.h"
 
 /* Begins an inventory that needs the mirror. An older controller takes it for the reason why the

@@ -25,7 +25,7 @@ struct journal_store {
     struct result_store *store;
     uint64_t brief_count; /* of the catalog, when the store's judge was opened */
     struct awaiting awaiting;
-    struct spool_file spools; /* for run/files/carry_over.h */
+    struct spool_file spools; /* for run/plan/carry_over.h */
     size_t limits_length;     /* of the catalog's limits, as far as they are applied */
     uint64_t retry_count;     /* of the catalog, when its failures were listed */
     uint64_t launch_worker;   /* that this controller has last seen running a launch */

@@ -10,7 +10,7 @@
 #ifndef RUNS_REPLICA_JOURNAL_STORE_H
 #define RUNS_REPLICA_JOURNAL_STORE_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "runs/replica/primary.h"
 
 /* Runs the open jobs of the journal, and returns when the run is over. Messages for the user become

@@ -7,11 +7,11 @@
 
 /* ---- the brief ---- */
 
-static enum verdict_door door_of(const struct options *options)
+static enum work_kind work_of(const struct options *options)
 {
     if (!options->launch)
-        return DOOR_JOBS;
-    return options->description.has_ranks ? DOOR_RANKS : DOOR_TASKS;
+        return WORK_JOBS;
+    return options->description.has_ranks ? WORK_RANKS : WORK_TASKS;
 }
 
 static void put_brief(struct wr *records, struct judge *judge)
@@ -22,7 +22,7 @@ static void put_brief(struct wr *records, struct judge *judge)
 
 void judging_put_brief(struct wr *records, const struct plan *plan)
 {
-    struct judge *judge = judge_open(&(struct judge_plan){.door = door_of(plan->options),
+    struct judge *judge = judge_open(&(struct judge_plan){.work = work_of(plan->options),
                                                           .directory = plan->folders.text,
                                                           .per_host = &plan->options->per_host,
                                                           .is_detached = true});

@@ -5,7 +5,7 @@
 #ifndef RUNS_RESULTS_JUDGING_H
 #define RUNS_RESULTS_JUDGING_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/verdict/judge.h"
 #include "runs/query/run_client.h"
 

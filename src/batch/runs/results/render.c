@@ -65,7 +65,7 @@ static const struct rejection *find_loss(const struct renderer *renderer, uint32
     return NULL;
 }
 
-/* After a verdict. What the attempts on a lost host have written so far is discarded. */
+/* After a verdict. Discards the output so far of the attempts on a lost host. */
 static void drop_lost_attempts(struct renderer *renderer)
 {
     for (size_t i = renderer->attempts.count; i-- > 0;) {

@@ -7,7 +7,7 @@
 #ifndef RUNS_VERBS_LAUNCH_H
 #define RUNS_VERBS_LAUNCH_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/input/feed.h"
 #include "runs/journal/stage.h"
 #include "runs/query/run_client.h"

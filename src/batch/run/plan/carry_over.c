@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Keeps the names that each job has written or removed, and sends their present state. */
-#include "run/files/carry_over.h"
+#include "run/plan/carry_over.h"
 
 #include "base/hash.h"
 #include "base/mem.h"
@@ -8,7 +8,7 @@
 #include "os/ignore.h"
 #include "os/inventory.h"
 #include "run/files/in_place.h"
-#include "run/files/snapshot.h"
+#include "run/plan/snapshot.h"
 #include "run/storing/folder_modes.h"
 #include "run/storing/placement.h"
 #include "run/util/outward_links.h"

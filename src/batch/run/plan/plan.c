@@ -9,7 +9,7 @@
  *
  * Records are queued behind the files that precede them (run/files/sender.h). Otherwise a job could
  * start before its input is whole. */
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 #include "base/each.h"
 #include "base/mounted.h"

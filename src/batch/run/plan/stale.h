@@ -5,7 +5,7 @@
  *
  * An attached run behaves as on one computer: a job sees the changes that were made before it
  * started. So a file that jobs use, and that has changed since the copies were made, is sent with
- * every later job (run/files/renewal.h). So is a file that has come to a directory which jobs list,
+ * every later job (run/plan/renewal.h). So is a file that has come to a directory which jobs list,
  * unless it is a result. Any other file is never looked at. The program in the first word is an
  * exception: all hosts keep its first build (run/worker/job_program.h), so that the user can
  * prepare her next run.
@@ -13,10 +13,10 @@
  * A detached run keeps the directory as it was sent. There it is a job in the directory itself that
  * may use the wrong version.
  */
-#ifndef RUN_FILES_STALE_H
-#define RUN_FILES_STALE_H
+#ifndef RUN_PLAN_STALE_H
+#define RUN_PLAN_STALE_H
 
-#include "run/files/renewal.h"
+#include "run/plan/renewal.h"
 #include "run/protocol/used_files.h"
 
 /* Set the first three members, and begin the others as zeros. */
@@ -39,7 +39,7 @@ struct stale_job {
     const struct binding *binding;
     const struct site *site;
     struct used_files files;
-    size_t edited_count; /* what stale_look() returned before it was sent */
+    size_t edited_count; /* the result of stale_look() before it was sent */
     bool has_jobs_here;  /* the run has had jobs in the user's directory */
 };
 

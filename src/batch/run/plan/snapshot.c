@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Lists the folder again and again, each time with fewer of its new files. */
-#include "run/files/snapshot.h"
+#include "run/plan/snapshot.h"
 
 #include "os/clock.h"
 #include "os/ignore.h"
@@ -189,7 +189,7 @@ static void list_names(const struct snapshot *snapshot, struct strbuf *names)
     strbuf_fini(&paths);
 }
 
-/* With --copy-folder only the home is not sent whole. Whoever asks for that is refused. */
+/* With --copy-folder only the home is not sent whole. A request for that is refused. */
 static bool may_be_bare(const struct options *options)
 {
     return !options->copies_folder ||

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Finds the lines of a run's command and scripts that were written for a Slurm job of their own,
  * and may go wrong where many jobs share one. */
-#ifndef RUN_FILES_SLURM_SCRIPT_H
-#define RUN_FILES_SLURM_SCRIPT_H
+#ifndef RUN_PLAN_SLURM_SCRIPT_H
+#define RUN_PLAN_SLURM_SCRIPT_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/mirror/upload.h"
 
 /* The controller's copy of the folder of a detached run. */

@@ -10,10 +10,10 @@
  * run began loses its new files until it fits: first the returned ones, then the largest.
  * Only a folder that is too large even then gets a bare copy: run/files/bare_copy.h.
  */
-#ifndef RUN_FILES_SNAPSHOT_H
-#define RUN_FILES_SNAPSHOT_H
+#ifndef RUN_PLAN_SNAPSHOT_H
+#define RUN_PLAN_SNAPSHOT_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 #include "run/mirror/pair_table.h"
 
 /* The times count from 1970. */

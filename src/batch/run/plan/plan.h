@@ -3,8 +3,8 @@
  * Decides how each host is set up, so that a command means there what it means here: its folder,
  * its environment, and the files that it needs.
  */
-#ifndef RUN_FILES_PLAN_H
-#define RUN_FILES_PLAN_H
+#ifndef RUN_PLAN_PLAN_H
+#define RUN_PLAN_PLAN_H
 
 #include "os/program_files.h"
 #include "run/options/options.h"
@@ -63,7 +63,7 @@ struct site {
     const struct strbuf *descriptions; /* of the PLAN_PROGRAMS, each maybe empty */
     struct sender sender;
     struct strbuf offers;       /* run/files/outside_files.h */
-    const struct map *withheld; /* from the job that is being sent: run/files/carry_over.h */
+    const struct map *withheld; /* from the job that is being sent: run/plan/carry_over.h */
     /* For run/controller/host_folders.h. */
     const struct strbuf *inventory; /* that it is to get; NULL = none */
     struct strbuf shortage;         /* why it has declined that */

@@ -9,10 +9,10 @@
  * name comes from an input that was read during the run, and without the files that jobs returned.
  * A bare copy also gets what only this job names, if that is within the limit.
  */
-#ifndef RUN_FILES_RENEWAL_H
-#define RUN_FILES_RENEWAL_H
+#ifndef RUN_PLAN_RENEWAL_H
+#define RUN_PLAN_RENEWAL_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 /* The files that the copies have. Begins as zeros. */
 struct renewal {
@@ -22,7 +22,7 @@ struct renewal {
     struct map renewed;      /* the same for the files that were sent with a job */
     struct map delivered;    /* those of them that no other job is taken to read unnamed */
     struct map written;      /* the same for the files that jobs have changed */
-    struct strbuf edited;    /* word list: the files that go with every job (run/files/stale.h) */
+    struct strbuf edited;    /* word list: the files that go with every job (run/plan/stale.h) */
     bool may_share;          /* a link may lead from the copies to a disk that hosts share */
 };
 

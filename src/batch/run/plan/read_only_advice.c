@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A *part* is an entry at the top of the folder, with all below it. */
-#include "run/files/read_only_advice.h"
+#include "run/plan/read_only_advice.h"
 
 #include "run/options/script.h"
 #include "run/storing/placement.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the plan of a run means for run/files/outside_files.h. */
-#ifndef RUN_FILES_RUN_OUTSIDE_H
-#define RUN_FILES_RUN_OUTSIDE_H
+/* Applies the plan of a run to run/files/outside_files.h. */
+#ifndef RUN_PLAN_RUN_OUTSIDE_H
+#define RUN_PLAN_RUN_OUTSIDE_H
 
-#include "run/files/plan.h"
+#include "run/plan/plan.h"
 
 /* Offers the files of |job|, or with nullptr those for all jobs. */
 void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Collects the paths of a job, and those of the files that travel otherwise. */
-#include "run/files/run_outside.h"
+#include "run/plan/run_outside.h"
 
 #include "run/files/named_files.h"
 #include "run/files/outside_files.h"

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Compares the files that jobs have used with the user's directory, and with the inventory. */
-#include "run/files/stale.h"
+#include "run/plan/stale.h"
 
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/inventory.h"
-#include "run/files/snapshot.h"
+#include "run/plan/snapshot.h"
 #include "run/options/per_host.h"
 #include "run/storing/failed_files.h"
 #include "run/storing/placement.h"

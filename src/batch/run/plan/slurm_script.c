@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Searches text for Slurm's variables and directives. */
-#include "run/files/slurm_script.h"
+#include "run/plan/slurm_script.h"
 
 #include "base/names.h"
 #include "base/program.h"

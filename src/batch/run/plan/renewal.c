@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Cuts the command into names, and compares each with the inventory. */
-#include "run/files/renewal.h"
+#include "run/plan/renewal.h"
 
 #include "os/inventory.h"
 #include "run/files/named_files.h"
-#include "run/files/snapshot.h"
+#include "run/plan/snapshot.h"
 #include "run/storing/placement.h"
 #include "run/util/outward_links.h"
 #include "run/util/tree.h"

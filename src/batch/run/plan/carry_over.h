@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Gives the next attempt of a job the files that its failed attempts have left, so that a program
- * finds its checkpoint on any host. They travel with the job, like those of run/files/renewal.h.
+ * finds its checkpoint on any host. They travel with the job, like those of run/plan/renewal.h.
  *
  * An attached run has stored these files in the folder. The controller of a detached run may be far
  * from there, and unpacks them below its root. Those of an attempt in the folder itself come from
@@ -10,10 +10,10 @@
  * The remains of a broken host are withheld, since a job may skip an output that exists: all files
  * of an attempt that lacked a program, and the empty files that another host has written.
  */
-#ifndef RUN_FILES_CARRY_OVER_H
-#define RUN_FILES_CARRY_OVER_H
+#ifndef RUN_PLAN_CARRY_OVER_H
+#define RUN_PLAN_CARRY_OVER_H
 
-#include "run/files/renewal.h"
+#include "run/plan/renewal.h"
 #include "run/protocol/job.h"
 
 /* Begins as zeros, but for the first three members. */
