@@ -90,10 +90,10 @@ def test_a_reader_changes_nothing(vm):
                                                                    marks=pytest.mark.full)])
 def test_an_open_file_is_left_alone(vm, files):
     vm.sh("echo old | tee db >db-wal")
-    done = vm.sh(f"exec {files}; {RUN} 'echo {{}} >>db; rm db-wal' ::: new")
-    assert vm.sh("cat db db-wal db.job1").out == "old\nold\nold\nnew\n"
+    done = vm.sh(f"exec {files}; {RUN} 'echo {{}} >db; rm db-wal' ::: new", status=255)
+    assert vm.sh("cat db db-wal db.job1").out == "old\nold\nnew\n"
     assert "has the file of that name open, so it is stored as db.job1" in done.err
-    assert "removed db-wal on north, but it stays" in done.err
+    assert "removed db-wal on north, but it cannot be removed here" in done.err
 
 
 LATE_WRITER = """
@@ -116,11 +116,11 @@ def test_a_line_written_during_the_return_is_not_put_away_in_silence(vm, call, p
     vm.write("../late.c", LATE_WRITER)
     vm.sh(f"cc -shared -fPIC -DCALL={call} -o ../late.so ../late.c")
     vm.sh("echo old >log; pvm add north")
-    done = vm.sh(f": >../trigger; LD_PRELOAD=~/late.so {RUN} --no-env 'echo {{}} >>log' ::: new")
+    done = vm.sh(f": >../trigger; LD_PRELOAD=~/late.so {RUN} --no-env 'echo {{}} >log' ::: new")
     other, = re.findall(r"job 1 wrote log on north.* (?:stored as|is now) (\S+)", done.err)
     ours, theirs = ("log", other) if place == "log" else (other, "log")
     assert ours.endswith(place) and vm.read(ours) == "old\nlate\n"
-    assert vm.read(theirs) == "old\nnew\n"
+    assert vm.read(theirs) == "new\n"
 
 
 def test_no_old_file_moves_if_the_new_ones_do_not_fit(vm):
@@ -139,15 +139,15 @@ def test_a_folder_whose_name_is_taken_is_stored_beside(vm):
 
 def test_the_edit_of_a_file_that_one_task_writes_gets_fitting_advice(vm, north):
     vm.write("job", "#!/bin/sh\necho a >>notes; : >~/came; until [ -e ~/go ]; do sleep .02; done")
-    vm.sh(f"""echo old >notes; pvm --copy-folder -S north --no-local -np 1 ./job &
+    vm.sh(f"""echo old >notes
+        pvm --copy-folder --per-host '~/came' --per-host '~/go' -S north --no-local -np 1 ./job &
         until [ -e {north.home}/came ]; do sleep .02; done; echo b >>notes; : >{north.home}/go
-        wait $!""", err="notes has changed both here and on north")
+        wait $!""", status=1, err="notes has changed both here and on north")
 
 
 def test_an_equal_file_is_no_conflict(vm):
     done = vm.sh(f"{RUN} 'seq 9 >index; : {{}}' ::: 1 2 3; ls -A")
-    assert done.out == "index\n"
-    assert done.err.count("as it is here already") == 1
+    assert (done.out, done.err) == ("index\n", "")
 
 
 def test_venvs_and_caches_stay_and_a_repository_comes_only_where_none_is(vm):

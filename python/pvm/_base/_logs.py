@@ -16,6 +16,8 @@ from contextlib import suppress
 from functools import wraps
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from . import _folder
+
 if TYPE_CHECKING:
     from logging import Handler, Logger, LogRecord
 
@@ -43,6 +45,12 @@ class _Written(NamedTuple):
             return tail == self.tail and (status.st_size > self.size or
                                           status.st_mtime_ns == self.changed_ns)
         return False
+
+
+class _Joined(NamedTuple):
+    """The client's log file, to which the lines that are appended in a copy come back."""
+
+    path: str
 
 
 def _handlers(logger: "Logger | None", record: "LogRecord") -> Iterator["Handler"]:
@@ -84,6 +92,16 @@ def _proofs(handlers: "list[Handler]") -> Iterator[_Written]:
                                    os.pread(file.fileno(), length, status.st_size - length))
 
 
+@_folder.unrecorded
+def _places(handlers: "list[Handler]") -> set[object]:
+    places = {*map(_place, handlers), *_proofs(handlers)}
+    for handler in handlers:
+        path = getattr(handler, "baseFilename", "")
+        if path and getattr(handler, "mode", "").startswith("a") and _folder.is_in_copy(path):
+            places.add(_Joined(os.environ[_folder.ORIGIN] + path.removeprefix(_folder.top())))
+    return places
+
+
 def _reaches_root(logger: "Logger") -> bool:
     return logger.parent is None or (logger.propagate and _reaches_root(logger.parent))
 
@@ -119,8 +137,7 @@ def forward(levels: dict[str, int], shows_output: bool, process_name: str,
             record.processName = process_name
         if has_handlers := logger.hasHandlers():
             call_handlers(logger, record)
-        handlers = list(_handlers(logger, record))
-        places = {*map(_place, handlers), *_proofs(handlers)} - unseen
+        places = _places(list(_handlers(logger, record))) - unseen
         is_sent = False
         if _reaches_root(logger) and "QueueHandler" not in places:  # its listener has the record
             with suppress(Exception):  # logging's own handlers report a faulty record
@@ -185,8 +202,11 @@ def _emit(logger: "Logger", record: "LogRecord", places: list[object]) -> None:
         if not places:
             logger.callHandlers(record)
         others = {it.path for it in places if isinstance(it, _Written) and not it.is_here()}
+        joined = {os.path.realpath(it.path) for it in places if isinstance(it, _Joined)}
         for handler in handlers if places else ():
-            if _place(handler) not in places or getattr(handler, "baseFilename", "") in others:
+            path = getattr(handler, "baseFilename", "")
+            if (_place(handler) not in places or path in others) and not (
+                    joined and path and os.path.realpath(path) in joined):
                 handler.handle(record)
     if record.name == "pvm" and not is_seen and logging.lastResort:
         logging.lastResort.handle(record)

@@ -7,8 +7,10 @@
 #include "base/names.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
+#include "run/options/per_host.h"
 #include "run/storing/replaced.h"
 #include "run/storing/returned.h"
+#include "run/storing/writers_rule.h"
 #include "run/util/tree.h"
 #include "system/descriptors.h"
 #include "system/open_file.h"
@@ -120,6 +122,9 @@ static void set_alias(struct arrivals *arrivals, const char *name, const char *p
 
 static void note_clash(struct arrivals *arrivals, const char *name)
 {
+    const struct strbuf *per_host = arrivals->origin->per_host;
+    if (per_host && per_host_matches(per_host, name))
+        return;
     if (!S_ISREG(file_mode(name)) || !open_file_is_written(name))
         words_add(&arrivals->clashes, name);
 }
@@ -128,11 +133,14 @@ static void note_clash(struct arrivals *arrivals, const char *name)
 static void note_stored(void *context, const struct returned_file *file)
 {
     struct arrivals *arrivals = context;
-    if (file->is_draft || map_get(&arrivals->own, path_key(file->path)))
+    if (file->is_joined)
+        mem_free(map_remove(&arrivals->own, path_key(file->path)));
+    else if (file->is_draft || map_get(&arrivals->own, path_key(file->path)))
         note_own(arrivals, file->path, !file->is_draft);
     if (!str_equal(file->path, file->name)) {
         set_alias(arrivals, file->name, file->path);
-        note_clash(arrivals, file->name);
+        if (!file->is_judged)
+            note_clash(arrivals, file->name);
     } else if (file->size_bytes > 0) {
         set_add(&arrivals->named, path_key(file->name));
     }
@@ -192,6 +200,14 @@ static void weigh_change(struct arrivals *arrivals, const struct file_note *note
     }
 }
 
+/* True for a new end that run/storing/appending.h adds, whatever others have done with the file. */
+static bool is_joined(const struct arrivals *arrivals, const struct file_note *note)
+{
+    const char *name = note->name.text;
+    return writer_kind_of(writer_of_note(note)) == WRITER_APPENDS && S_ISREG(file_mode(name)) &&
+           path_of(arrivals, name) == name;
+}
+
 static void begin_file(struct arrivals *arrivals, struct rd body, struct strbuf *bytes)
 {
     struct file_note note = {0};
@@ -201,8 +217,9 @@ static void begin_file(struct arrivals *arrivals, struct rd body, struct strbuf 
             set_add(&arrivals->origin->returned, hash_text(0, note.name.text));
         if (note.role == FILE_REMOVED || !S_ISDIR(note.mode))
             words_add(&arrivals->names, note.name.text);
-        arrivals->is_in_end = digest_is_known(note.start_digest);
+        arrivals->is_in_end = digest_is_known(note.start_digest) && !is_joined(arrivals, &note);
         if (!arrivals->is_in_end) {
+            note.source = 0;
             adapt_note(arrivals, &note);
             weigh_change(arrivals, &note);
         }
@@ -336,6 +353,8 @@ void arrivals_store(struct arrivals *arrivals, bool is_damaged, struct strbuf *e
                                    .syncs = &origin->syncs,
                                    .display = &origin->display,
                                    .error = &failure,
+                                   .conflicts = &arrivals->conflicts,
+                                   .per_host = origin->per_host,
                                    .fate = is_damaged ? FATE_SUPERSEDED : FATE_COUNTS,
                                    .note = note_stored,
                                    .is_checkpoint = origin->has_checkpoints,

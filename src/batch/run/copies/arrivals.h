@@ -7,7 +7,7 @@
  *     The state of a checkpoint stays among the backups until the next checkpoint is complete.
  *   - A file that was stored beside its name goes on under that other name, until a sync.
  *   - The new end of a file is appended to ours, if ours has just the bytes before it. So `tail -f`
- *     follows it.
+ *     follows it. What watched calls have only appended is added in any case.
  *
  * A killed task may leave a database torn, and one file may depend on another. So if the changes of
  * such tasks would overwrite a file, all of them go to the backups. Only the removal of an empty
@@ -49,6 +49,7 @@ struct arrivals {
     struct map aliases;         /* path_key() of a name in the copy -> its other name here */
     struct map named;           /* the same for the files that were stored under their names */
     struct strbuf clashes;      /* word list: the names that another computer has changed too */
+    struct strbuf conflicts;    /* word list: run/storing/writers.h; the caller empties it */
     struct strbuf names;        /* word list: of this return; the caller empties it */
     struct map again;           /* the same for the |source| of the files that must come whole */
 };

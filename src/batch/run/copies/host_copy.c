@@ -192,6 +192,9 @@ static void store_arrivals(struct host_copy *copy)
         hub_answer(copy->hub, FOLDER_BACK, copy->host, name);
     }
     strbuf_fini(&copy->arrivals.names);
+    WORDS_EACH(message, &copy->arrivals.conflicts)
+        hub_answer(copy->hub, FOLDER_VERDICT, NULL, message);
+    strbuf_fini(&copy->arrivals.conflicts);
 }
 
 static void end_recall(struct host_copy *copy)

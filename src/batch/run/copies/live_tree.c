@@ -10,6 +10,7 @@
 #include "os/revalidate.h"
 #include "run/files/intake.h"
 #include "run/protocol/copy_records.h"
+#include "run/storing/writers_rule.h"
 #include "system/clock.h"
 #include "system/filesystem.h"
 #include "system/open_file.h"
@@ -123,9 +124,12 @@ static bool admit_entry(void *context, const char *path, const struct stat *stat
         tell_name(tree, FOLDER_OPEN, path + baseline->top.length);
         return false;
     }
-    if (tree->recall_flags & RECALL_ENDS && has_only_grown(known, path, status)) {
+    const bool may_conflict = writer_kind_of(writer_of_note(note)) == WRITER_DEPENDS;
+    if (tree->recall_flags & RECALL_ENDS && !may_conflict && has_only_grown(known, path, status)) {
         note->start_bytes = known->size_bytes;
         note->start_digest = known->digest;
+        if (!known->is_listed && note->uses & USE_APPENDS) /* an earlier call has begun it */
+            note->uses &= ~(unsigned)USE_REPLACES;
     }
     note->end_bytes = (uint64_t)status->st_size;
     note->may_vanish = true;
@@ -154,6 +158,7 @@ void live_tree_gather(struct live_tree *tree, unsigned flags, struct sender *sen
     struct collection collection = {.setup = &place->setup,
                                     .scratch = &place->scratch,
                                     .slot_tree = tree->slot,
+                                    .record = tree->record,
                                     .admits = admit_entry,
                                     .context = tree};
     tree->recall_flags = flags;
@@ -332,6 +337,22 @@ static void set_folder_modes(const struct live_tree *tree, mode_t more)
     }
 }
 
+/* The copy has the user's files again, so it no longer matters how they were used before. */
+static void restart_uses(const struct live_tree *tree)
+{
+    char path[PATH_BYTES];
+    struct stat status;
+    const struct open_entry *entry = nullptr;
+    while (tree->record && (entry = open_record_next(tree->record, entry))) {
+        const char *name = open_entry_name(tree->record, entry);
+        if (*name != '/' && entry->flags &&
+            lstat(path_format(path, "%s/%s", tree->path, name), &status) == 0 &&
+            S_ISREG(status.st_mode) && !open_file_is_used(path) &&
+            !map_get_flags(&tree->spared, path_key(name)))
+            open_entry_restart((struct open_entry *)entry);
+    }
+}
+
 static void update_tree(struct live_tree *tree)
 {
     struct folder_copy *copy = &tree->place->copy;
@@ -344,6 +365,7 @@ static void update_tree(struct live_tree *tree)
     INVENTORY_EACH(entry, &copy->inventory)
         update_entry(tree, &entry);
     set_folder_modes(tree, 0);
+    restart_uses(tree);
 }
 
 /* Slot 0 gives the path FOLDER_COPY_TOP. Job 1 was sent no files of its own. */

@@ -379,8 +379,9 @@ static void note_stored(struct unpacking *unpacking, enum likeness likeness)
         keyset_add(&stored.joined_by_job, job_key(job, name));
     }
     if (to->note)
-        to->note(to->context, &(struct returned_file){job, job_key(job, name), size_bytes, path,
-                                                      name, is_draft, likeness == LIKE_JOINED});
+        to->note(to->context, &(struct returned_file){
+                                  job, job_key(job, name), size_bytes, path, name, is_draft,
+                                  unpacking->receiver.note.uses != 0, likeness == LIKE_JOINED});
     if (!unpacking->has_succeeded && has_name && (is_draft || likeness == LIKE_REWRITTEN)) {
         mark_failed(unpacking, &status);
         failed_files_add(&unpacking->failed, path);

@@ -18,6 +18,7 @@ struct returned_file {
     const char *path;
     const char *name; /* that the job has given */
     bool is_draft;    /* and no equal file that was there */
+    bool is_judged;   /* by run/storing/writers_rule.h */
     bool is_joined;   /* it also has what others have written */
 };
 

@@ -132,7 +132,7 @@ static void describe_remedy(const struct unpacking *unpacking, enum ours ours, s
         note->uses & (USE_MISSES | USE_FINDS))
         text_addf(text, ", or write the header line beforehand");
     text_addf(text, "; if the versions may differ, pass %s%s%s",
-              is_call ? "per_host=[\"" : "--per-host '", note->name.text, is_call ? "\"]" : "'");
+              is_call ? "per_host=\"" : "--per-host '", note->name.text, is_call ? "\"" : "'");
 }
 
 static void report_conflict(struct unpacking *unpacking, uint64_t rival, enum ours ours)
