@@ -2,6 +2,7 @@
 /* Serves the agents all the time, and a request when none of them is busy. */
 #include "run/copies/service.h"
 
+#include "base/names.h"
 #include "os/clock.h"
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
@@ -527,7 +528,7 @@ static void obey_request(struct service *service, char *verb)
     } else {
         add_failure(fleet, "this " WORKER_PROGRAM " knows no request \"%s\"; update it", verb);
     }
-    if (fleet->hub.origin.has_checkpoints && text_is_listed(verb, "judge end abort"))
+    if (fleet->hub.origin.has_checkpoints && is_one_of(verb, NAMES("judge", "end", "abort")))
         sharing_answer_uses(fleet);
 }
 

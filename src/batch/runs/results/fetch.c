@@ -407,9 +407,10 @@ static int store_files(struct run_client *client, const struct spec *spec,
                                 .context = &messages};
     bool has_unread_output = false;
     struct strbuf doubts = {0};
-    write_log_open(
-        (struct write_log_setup){cursor->write_log, .continues = true, .has_all_changes = true},
-        &doubts);
+    write_log_open((struct write_log_setup){.path = cursor->write_log,
+                                            .continues = true,
+                                            .has_all_changes = true},
+                   &doubts);
     conflicts_add(&renderer.conflicts, 0, 0, &doubts);
     if (render_records(&replay, &renderer, cursor) == 0 && mode == FETCH_CONTINUALLY) {
         output_cut_rest(&renderer.output);

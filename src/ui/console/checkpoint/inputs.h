@@ -3,8 +3,8 @@
  * console/checkpoint/search.h. Each checkpoint passes it on to the next, along with the changes
  * that were found, because the state still stems from that first input.
  *
- * Where the tasks were watched, it is known which of these files they have used. Otherwise a file is
- * taken for an output only if the job is known to write it, or if it has appeared while the job
+ * Where the tasks were watched, it is known which of these files they have used. Otherwise a file
+ * is taken for an output only if the job is known to write it, or if it has appeared while the job
  * ran. */
 #ifndef CONSOLE_CHECKPOINT_INPUTS_H
 #define CONSOLE_CHECKPOINT_INPUTS_H
@@ -53,8 +53,8 @@ bool inputs_take_stream(struct inputs *inputs, const void *bytes, size_t length)
 void inputs_list_changes(const struct inputs *inputs, struct strbuf *text);
 /* The same for other changed files, of which it is not known whether they are inputs. */
 void inputs_list_doubts(const struct inputs *inputs, struct strbuf *text);
-/* Forgets the changes of files that are no input. If it |is_forced|, the present files and the coming
- * standard input become the job's input. */
+/* Forgets the changes of files that are no input. If it |is_forced|, the present files and the
+ * coming standard input become the job's input. */
 void inputs_accept(struct inputs *inputs, bool is_forced);
 
 #endif
