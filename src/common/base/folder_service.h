@@ -110,14 +110,13 @@ enum folder_answer {
     FOLDER_BARE = 'A',    /* beside it, the name of a host whose copy has only the named files */
     FOLDER_APART = 'Y',   /* for a launcher's --named-only: a host that lacks some of her files */
     FOLDER_WRITTEN = 'J', /* from "judge": a host whose copy has changed */
-    /* From "judge" and the end, with --checkpoints: a name that tasks have read, missed or listed as
-     * "DIRECTORY/."; one that they have changed; and how many tasks are watched without a gap. */
+    /* From "judge" and the end, with --checkpoints: a name that tasks have read, missed or listed
+     * as "DIRECTORY/."; one that they have changed; and how many tasks are fully watched. */
     FOLDER_INPUT = 'Q',
     FOLDER_OUTPUT = 'Z',
     FOLDER_SEEN = 'K',
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
-    FOLDER_CHANGED = 'N', /* a pair */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
     FOLDER_PIECE = 'P',   /* the name of a file that lacks what another host has written to it */
     FOLDER_CLASH = 'C',   /* a pair: another computer has changed it too, before this sync */

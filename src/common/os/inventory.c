@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads, compares and filters an inventory. inventory_listing.c makes it. */
+/* Reads and filters an inventory. inventory_listing.c makes it. */
 #include "os/inventory.h"
 
 #include "base/each.h"
@@ -11,7 +11,6 @@
 #include "system/folder_mark.h"
 
 #include <ctype.h>
-#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -197,71 +196,6 @@ void inventory_choose_links(const struct strbuf *inventory, struct strbuf *chose
         }
         strbuf_add(chosen, inventory->text + start, entry.end - start);
     }
-}
-
-static bool is_equal(const struct inventory_entry *entry, const char *path,
-                     const struct stat *status)
-{
-    if (entry->kind == INVENTORY_FOLDER)
-        return S_ISDIR(status->st_mode);
-    return (uint64_t)status->st_size == entry->size_bytes &&
-           (!digest_is_known(entry->digest) || file_has_digest(path, status, entry->digest));
-}
-
-/* True for a checkpoint, and for the copies NAME.commitN and NAME.failedN. */
-static bool is_file_of_pvm(const char *name)
-{
-    const char *last = program_last_name(name);
-    return str_has_prefix(last, "pvm.checkpoint") || fnmatch("*.commit[0-9]*", last, 0) == 0 ||
-           fnmatch("*.failed[0-9]*", last, 0) == 0;
-}
-
-/* Also true for a folder that holds only such files. */
-static bool is_of_pvm(const struct strbuf *inventory, const struct inventory_entry *entry)
-{
-    bool is_ours = is_file_of_pvm(entry->name);
-    for (struct inventory_entry next = *entry;
-         inventory_next(inventory, &next) && path_lies_in(next.name, entry->name);) {
-        is_ours = is_file_of_pvm(next.name);
-        if (!is_ours)
-            break;
-    }
-    return is_ours;
-}
-
-/* Names the entries that are missing, or else those that differ. Returns |count| with them. */
-static size_t name_unequal(const struct strbuf *inventory, const char *folder, bool names_missing,
-                           size_t count, struct strbuf *text)
-{
-    char path[PATH_BYTES];
-    struct stat status;
-    INVENTORY_EACH(entry, inventory) {
-        str_format(path, sizeof(path), "%s/%s", folder, entry.name);
-        const bool is_there = (entry.kind == INVENTORY_LINK ? lstat : stat)(path, &status) == 0;
-        if (is_there == names_missing || is_of_pvm(inventory, &entry) ||
-            (is_there && is_equal(&entry, path, &status)))
-            continue;
-        if (++count <= NAMED_MAX)
-            strbuf_addf(text, "%s%.200s %s", count > 1 ? ", " : " (", entry.name,
-                        is_there ? "differs" : "is missing");
-    }
-    return count;
-}
-
-/* A program fails on a missing file, but reads an old one in silence. So those come first. */
-void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text)
-{
-    const size_t differing_count = name_unequal(inventory, folder, false, 0, text);
-    const size_t count = name_unequal(inventory, folder, true, differing_count, text);
-    if (count > NAMED_MAX)
-        strbuf_addf(text, ", and %zu more differ or are missing", count - NAMED_MAX);
-    if (count > 0)
-        strbuf_addf(text, ")");
-    if (*strbuf_text(inventory))
-        strbuf_addf(text,
-                    "; of this folder only the files on the command line are compared, "
-                    "because %s",
-                    inventory->text);
 }
 
 void inventory_make_bare(struct strbuf *inventory, const char *reason,

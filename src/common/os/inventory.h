@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The inventory of a folder: its files, folders and links, each folder before its content. By it
- * another host makes a copy of the folder, or compares its own (pvm-run(1), "Hosts and files").
+ * another host makes a copy of the folder (pvm-files(7)).
  *
  * It leaves out the entries of os/ignore.h, the keys of os/ssh_keys.h, those that cannot be read,
  * and the content of the user's home directory, wherever it is met. An absolute link into
@@ -56,7 +56,6 @@ struct inventory_source {
     const char *folder;         /* a real path */
     const char *home;           /* NULL = HOME */
     const struct strbuf *words; /* a list of strings */
-    size_t text_bytes_max;      /* of the inventory */
     walk_test_f lacks;          /* may be NULL; true leaves out a further entry, such as "a/b" */
     void *context;
     /* May be NULL. It gets the status of each listed file, and |context|. */
@@ -68,7 +67,6 @@ struct inventory_source {
     const struct map *followed;  /* may be NULL; the hash_text() of links that a host needs whole */
     struct inventory_size limit; /* zeros = INVENTORY_SMALL */
     bool follows_links;          /* as if all were in |followed| */
-    bool is_for_copy;  /* if it is whole, the caller adds its digests: inventory_set_digest() */
     bool may_be_home;  /* the home is listed, but for its hidden entries that are no |results| */
     bool omits_option; /* a refusal for the size does not advise `pvm run --copy-folder` */
     bool has_any_size; /* the limits only decide about links to the outside */
@@ -82,7 +80,8 @@ const char *inode_first_name(struct map *names, const struct stat *status, const
 
 /* Lists the folder into the empty |inventory|. If the folder is too large, or is or holds the home,
  * only those of the words are listed that name a file in the folder.
- * Nothing is listed if its .pvmignore cannot be read. */
+ * Nothing is listed if its .pvmignore cannot be read. The caller adds the digests of a whole
+ * inventory, by inventory_set_digest(). */
 void inventory_make(struct strbuf *inventory, const struct inventory_source *source);
 /* Lists only the entry |name| and all below it, without digests. False if these are too many, or
  * if inventory_lacks_patterns(). */
@@ -129,8 +128,5 @@ bool inventory_is_outside(const struct strbuf *inventory, const struct map *inde
  * needs it. The list of strings |unseen| gets the links with neither content nor target here. */
 void inventory_choose_links(const struct strbuf *inventory, struct strbuf *chosen,
                             struct strbuf *unseen);
-/* Continues the sentence |text| with the entries that differ in |folder| or are missing, and with
- * why the inventory is not whole. Appends nothing if it is whole and all entries are equal. */
-void inventory_compare(const struct strbuf *inventory, const char *folder, struct strbuf *text);
 
 #endif

@@ -410,7 +410,7 @@ static void explain_size(const struct listing *listing, struct strbuf *text)
                 " files (list parts in .pvmignore%.400s)",
                 listing->limit.bytes >> 20, listing->limit.count,
                 strbuf_text(&listing->large_parts));
-    if (listing->source->is_for_copy && !listing->source->omits_option)
+    if (!listing->source->omits_option)
         strbuf_addf(text, "; to send all of it, write `pvm run --copy-folder ...`");
 }
 
@@ -435,8 +435,6 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
         strbuf_addf(inventory, "it holds your home");
     else if (is_above(listing.size, listing.limit) && !source->has_any_size)
         explain_size(&listing, inventory);
-    else if (listing.entries.length > source->text_bytes_max)
-        strbuf_addf(inventory, "it has too many files (list parts in .pvmignore)");
     if (inventory->length > 0 && !listing.patterns_problem)
         list_only_named(&listing);
     if (listing.left_out_count > NAMED_MAX)
@@ -445,7 +443,7 @@ void inventory_make(struct strbuf *inventory, const struct inventory_source *sou
     inventory->failed |= has_failed(&listing);
     if (!inventory->failed)
         strbuf_add(inventory, listing.entries.text + 2, listing.entries.length - 2);
-    if (*strbuf_text(inventory) || !source->is_for_copy)
+    if (*strbuf_text(inventory))
         add_digests(inventory, source->folder);
     end_listing(&listing);
 }

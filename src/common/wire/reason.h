@@ -38,9 +38,7 @@ enum reason_code {
     REASON_RUN_CANCELLED = 40,
     REASON_RUN_HALTED = 41, /* by --halt-on-error */
     REASON_JOB_CANCELLED = 42,
-    REASON_DROP_FAILED = 43,
-
-    REASON_FOLDER_NOT_COMPARED = 50 /* the host needs the caller's inventory */
+    REASON_DROP_FAILED = 43
 };
 
 /* Returns the code that a journal has stored with |text|. For REASON_UNCODED it recognises the

@@ -242,15 +242,14 @@ static void ended_look(struct node *node, struct wait *wait, struct wait_part *p
     answer_report(node, wait, part, &report);
 }
 
-/* A file system that hangs must not hold up the asker. The shell gets the time, on this host's
- * clock, at which the tasks of |limit| began. */
+/* A file system that hangs must not hold up the asker. */
 static void folder_look(struct node *node, struct wait *wait, struct wait_part *part,
                         const struct question *question)
 {
     if (timer_set(node, &wait->timer, node->now_ns + FOLDER_NS) < 0)
         answer_part(node, wait, part, STATUS_NO_MEM, NULL);
     else
-        ask_shell(node, wait, question, ended_first_start_ns(node, question->limit));
+        ask_shell(node, wait, question, 0);
 }
 
 /* The shell sees the processes of other virtual machines, but not those on compute nodes. */
@@ -610,9 +609,7 @@ static const struct topic {
     {"log", OF_HOST, NULL, look_in_shell},       {"tasks", OF_HOST, NULL, look_in_shell},
     {"addresses", OF_HOST, NULL, look_in_shell}, {"paths", OF_HOST, NULL, look_in_shell},
     {"stack", OF_TASK, NULL, look_in_shell},     {"ended", OF_HOST, NULL, ended_look},
-    {"folder ", OF_HOST, NULL, folder_look},     {"inventory ", OF_HOST, NULL, folder_look},
-    {"folder-code ", OF_HOST, NULL, folder_look},
-    {"kept ", OF_HOST, NULL, folder_look},       {"wait", OF_TASK, NULL, wait_look},
+    {"folder ", OF_HOST, NULL, folder_look},     {"wait", OF_TASK, NULL, wait_look},
     {"unqueue", OF_TASK, NULL, unqueue_look},    {"nodes", OF_HOST, mpp_report_nodes, NULL},
     {"mixed", OF_HOST, report_mixed, NULL},      {"lost", OF_HOST, report_losses, NULL},
     {"teams", OF_HOST, report_teams, NULL},      {"absent", OF_MASTER, report_absent, NULL},

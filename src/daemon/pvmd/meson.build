@@ -24,7 +24,7 @@ if have_pvmd
     'hosts/lookup.c', 'hosts/own_addresses.c', 'hosts/peers.c',
     'hosts/token_join.c', 'hosts/visit.c',
     'tasks/descendants.c', 'tasks/folder_entry.c',
-  'tasks/kept_file.c', 'tasks/look.c', 'tasks/owned.c',
+  'tasks/look.c', 'tasks/owned.c',
     'tasks/program_cache.c', 'tasks/program_search.c', 'tasks/programs.c', 'tasks/samples.c',
     'tasks/own_library.c',
     'tasks/offers.c', 'tasks/rank_libraries.c', 'tasks/other_build.c', 'tasks/sent_locales.c',

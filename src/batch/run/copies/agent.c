@@ -408,10 +408,6 @@ static void take_record(struct agent *agent, const struct record *record)
     case COPY_STORED:
         agent->has_unstored = false;
         break;
-    case COPY_LIST:
-        live_tree_list(&agent->tree);
-        answer(agent, COPY_READY, agent->place.setup.has_same_path, agent->tree.path);
-        break;
     case COPY_USER:
         set_add(&agent->users, record->number);
         agent->user_count++;

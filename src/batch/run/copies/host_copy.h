@@ -70,7 +70,7 @@ void host_copy_ask_report(struct host_copy *copy, bool has_ended);
 void host_copy_discard(struct host_copy *copy);
 /* Brings its last files and report, and lets its agent quit. */
 void host_copy_close(struct host_copy *copy);
-/* For COPY_LIST, COPY_SEND_HELD and COPY_QUIT. */
+/* For COPY_SEND_HELD and COPY_QUIT. */
 void host_copy_order(struct host_copy *copy, int type);
 /* Stores the changes that are PENDING_HERE. */
 void host_copy_store_pending(struct host_copy *copy);

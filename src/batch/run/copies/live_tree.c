@@ -18,10 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum {
-    LISTED_MAX = 1000,
-    TICK_US = 2 * US_PER_S /* at most; a write within one tick may leave a file's times */
-};
+enum { TICK_US = 2 * US_PER_S }; /* at most; a write within one tick may leave a file's times */
 
 /* Writes the |path| of the folder's entry |name|, and returns its name in the baseline. */
 static const char *locate(const struct live_tree *tree, const char *name, char path[PATH_BYTES])
@@ -205,20 +202,6 @@ bool live_tree_has_changes(struct live_tree *tree)
     const bool has_failed = error.length > 0;
     strbuf_fini(&error);
     return has_failed || baseline->written.length + baseline->removed.length > 0;
-}
-
-void live_tree_list(struct live_tree *tree)
-{
-    const struct baseline *baseline = &tree->slot->baseline;
-    size_t count = 0;
-    if (!live_tree_has_changes(tree))
-        return;
-    WORDS_EACH(name, &baseline->written)
-        if (count++ < LISTED_MAX)
-            tell_name(tree, FOLDER_CHANGED, name);
-    WORDS_EACH(name, &baseline->removed)
-        if (count++ < LISTED_MAX)
-            tell_name(tree, FOLDER_CHANGED, name);
 }
 
 /* ---- the folder comes ---- */

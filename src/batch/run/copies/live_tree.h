@@ -37,7 +37,5 @@ void live_tree_gather(struct live_tree *tree, unsigned flags, struct sender *sen
 void live_tree_send_again(struct live_tree *tree, uint64_t source, struct sender *sender);
 /* True also if it cannot be read. */
 bool live_tree_has_changes(struct live_tree *tree);
-/* Names the changes. */
-void live_tree_list(struct live_tree *tree);
 
 #endif

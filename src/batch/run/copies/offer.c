@@ -46,13 +46,11 @@ static void begin_listing(struct listing *listing, const struct offer *offer)
     char folder[PATH_BYTES];
     *listing = (struct listing){.source = {.folder = offer->folder,
                                            .words = &listing->words,
-                                           .text_bytes_max = SIZE_MAX,
                                            .apart = &listing->apart,
                                            .marks_links = true,
                                            .results = &offer->name_keys,
                                            .followed = &offer->followed,
                                            .follows_links = offer->follows_links,
-                                           .is_for_copy = true,
                                            .may_be_home = offer->may_be_home,
                                            .omits_option = true,
                                            .has_any_size = !offer->is_limited}};

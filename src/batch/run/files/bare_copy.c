@@ -117,11 +117,10 @@ void bare_copy_list(struct inventory_source source, const struct strbuf *names,
     struct choice choice = begin_choice(names, source.has_any_size ? any : source.limit);
     struct strbuf listed = {};
     source.words = &(struct strbuf){};
-    source.text_bytes_max = SIZE_MAX;
     source.lacks = is_passed_over;
     source.context = &choice;
     source.sees_file = nullptr;
-    source.is_for_copy = source.may_be_home = source.has_any_size = source.follows_links = true;
+    source.may_be_home = source.has_any_size = source.follows_links = true;
     inventory_make(&listed, &source);
     need_memory(!listed.failed);
     if (!*listed.text)

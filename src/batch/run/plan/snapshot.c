@@ -86,10 +86,8 @@ static struct inventory_source source_of(const struct plan *plan, struct map *ap
     return (struct inventory_source){.folder = plan->folders.text,
                                      .home = plan_home(plan),
                                      .words = &no_words,
-                                     .text_bytes_max = SIZE_MAX,
                                      .apart = apart,
                                      .limit = plan_limit(plan),
-                                     .is_for_copy = true,
                                      .has_any_size = options->copies_folder};
 }
 

@@ -14,7 +14,6 @@
  *     COPY_RECALL                                   the changed files, COPY_RECALLED
  *     COPY_RECALL with RECALL_HOLD                  COPY_HELD; without room as above
  *     COPY_SEND_HELD                                the changed files, COPY_RECALLED
- *     COPY_LIST                                     COPY_NAME for each change, COPY_READY
  *     COPY_REPORT                                   COPY_REPORT
  *     COPY_QUIT                                     its end
  *
@@ -42,9 +41,8 @@ enum {
     COPY_RECALL, /* enum recall_flag */
     COPY_WHOLE,  /* the |source| in the note of a file whose new end was of no use */
     COPY_STORED, /* all that was recalled is on the user's disk */
-    COPY_LIST,
-    COPY_USER, /* the pid of a task in a node's own copy, or of one that is not watched */
-    COPY_QUIT, /* 1 if the copy is to be removed with its changes */
+    COPY_USER,   /* the pid of a task in a node's own copy, or of one that is not watched */
+    COPY_QUIT,   /* 1 if the copy is to be removed with its changes */
     /* From an agent. */
     COPY_READY,    /* as COPY_PLACE to an entry */
     COPY_AGAIN,    /* files have changed on their way */

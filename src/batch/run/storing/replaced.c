@@ -287,12 +287,6 @@ bool replaced_add_line(uint64_t run_us, const char *list, const char *line)
     return fclose(file) == 0 && is_written;
 }
 
-bool replaced_has_removed(uint64_t run_us, const char *name)
-{
-    char folder[FOLDER_BYTES], path[PATH_BYTES];
-    return file_mode(path_format(path, "%s/removed/%s", run_folder(run_us, folder), name)) != 0;
-}
-
 /* The end of a simulation only gives its checkpoint another name. */
 static void count_file(void *count, const char *path, const char *name, const struct stat *status)
 {

@@ -61,8 +61,6 @@ void replaced_trim_synced(void);
 bool replaced_add_line(uint64_t run_us, const char *list, const char *line);
 /* Writes and returns the |path| of that file. */
 const char *replaced_list_path(uint64_t run_us, const char *list, char path[PATH_BYTES]);
-/* True if the run has removed a file of this relative |name|. */
-bool replaced_has_removed(uint64_t run_us, const char *name);
 /* Appends a sentence on the files that the run has removed, if there are any. */
 void replaced_describe_removed(uint64_t run_us, struct strbuf *text);
 /* Continues |error| with the size of the backups and the command that frees them, if the errno

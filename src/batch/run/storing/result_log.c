@@ -49,7 +49,7 @@ static bool find_log(void)
 
 /* ---- writing ---- */
 
-const char *result_log_writers(void)
+static const char *own_writers(void)
 {
     static char writers[WRITERS_BYTES];
     struct process process = {.parent = getppid()};
@@ -75,8 +75,8 @@ bool result_log_is_wanted(void)
 
 static void add_key(struct strbuf *entries, char kind, const char *text, size_t length)
 {
-    text_addf(entries, "%" PRIu64 " %s %c%.*s%c", clock_wall_us(), result_log_writers(), kind,
-              (int)length, text, 0);
+    text_addf(entries, "%" PRIu64 " %s %c%.*s%c", clock_wall_us(), own_writers(), kind, (int)length,
+              text, 0);
 }
 
 /* Frees |entries|. */

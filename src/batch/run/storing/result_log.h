@@ -11,7 +11,7 @@
  *
  *     Sstamp   a file in one state, by its file_stamp()
  *     Finode   any state of one file, by its inode_key()
- *     Nname    any state of this relative name; python/pvm/_worker/_result_log.py writes these too
+ *     Nname    any state of this relative name
  */
 #ifndef RUN_STORING_RESULT_LOG_H
 #define RUN_STORING_RESULT_LOG_H
@@ -33,8 +33,6 @@ struct other_results {
 const char *result_log_create(void);
 /* True if some run has created the log. */
 bool result_log_is_wanted(void);
-/* Returns the WRITERS of this process. */
-const char *result_log_writers(void);
 
 /* Call each before the change is made, so that no run sees the change without its entry. */
 void result_log_add_file(const struct stat *status);

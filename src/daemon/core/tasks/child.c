@@ -27,7 +27,6 @@ struct child *child_create(struct node *node, struct task *task)
     child->ticket = ticket;
     list_init(&child->launch_link);
     child->tid = task->tid;
-    child->created_ns = node->now_ns;
     child->parent = task->parent;
     child->sink = task->sinks[SINK_OUTPUT];
     child->task = task;

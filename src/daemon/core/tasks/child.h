@@ -43,7 +43,7 @@ struct child {
     /* The connection on which its process has asked to enrol before child_started(); 0 = none. */
     uint64_t early_conn;
     struct wire_tm_enrol early_enrol;
-    uint64_t created_ns, started_ns; /* its process begins between these */
+    uint64_t started_ns; /* its process has begun by then */
     bool is_running;
     bool is_at_eof;
     bool is_paused;

@@ -37,25 +37,6 @@ const struct ended *ended_find(const struct ended_list *ended, uint32_t tid)
     return NULL;
 }
 
-static uint32_t starter_of(const struct child *child)
-{
-    return child->owned.owner ? child->owned.owner : child->spawner;
-}
-
-uint64_t ended_first_start_ns(const struct node *node, uint32_t starter)
-{
-    uint64_t first_ns = UINT64_MAX;
-    MAP_EACH(const struct child, child, &node->children) {
-        if (starter_of(child) == starter)
-            first_ns = MIN_OF(first_ns, child->created_ns);
-    }
-    LIST_EACH_ENTRY(const struct ended, ended, &node->ended.all, link) {
-        if (ended->starter == starter)
-            first_ns = MIN_OF(first_ns, ended->created_ns);
-    }
-    return first_ns;
-}
-
 /* The layout of waitpid(2)'s status is the same on all known systems. */
 void ended_how(int32_t wait_status, char *text, size_t size_bytes)
 {
@@ -96,12 +77,10 @@ void ended_note(struct node *node, const struct child *child, const struct event
         return;
     ended->tid = child->tid;
     ended->parent = child->parent;
-    ended->starter = starter_of(child);
     ended->name = child->task ? mem_strdup(child->task->name) : NULL;
     ended->wait_status = event->wait_status;
     ended->was_killed = child->is_killed;
     ended->output = event->wait_status ? copy_output(&child->tail) : NULL;
-    ended->created_ns = child->created_ns;
     ended->ran_ns = node->now_ns - child->started_ns;
     ended->at_ns = node->now_ns;
     ended->usage = event->usage;

@@ -17,12 +17,11 @@ struct ended {
     struct list link;
     uint32_t tid;
     int32_t parent;
-    uint32_t starter;    /* its owner, or else its spawner */
     char *name;          /* NULL without memory */
     char *output;        /* the last output of a child that failed, or NULL */
     int32_t wait_status; /* as of waitpid() */
     bool was_killed;     /* on purpose: see struct child */
-    uint64_t created_ns, ran_ns;
+    uint64_t ran_ns;
     uint64_t at_ns;
     struct usage usage;
 };
@@ -40,8 +39,6 @@ void ended_fini(struct ended_list *ended);
 void ended_note(struct node *node, const struct child *child, const struct event *event);
 /* The latest record of |tid|, or NULL. */
 const struct ended *ended_find(const struct ended_list *ended, uint32_t tid);
-/* The earliest time at which a living or recorded child of |starter| was created, or UINT64_MAX. */
-uint64_t ended_first_start_ns(const struct node *node, uint32_t starter);
 /* "exit 1" or "signal 11". */
 void ended_how(int32_t wait_status, char *text, size_t size_bytes);
 

@@ -8,14 +8,12 @@
 #include "base/time_units.h"
 #include "os/clock.h"
 #include "os/command.h"
-#include "os/inventory.h"
 #include "os/spawn.h"
 #include "pvmd/carry/paths.h"
 #include "pvmd/nodes/pool_check.h"
 #include "pvmd/nodes/remote_node.h"
 #include "pvmd/state/own_scope.h"
 #include "pvmd/state/path_errand.h"
-#include "pvmd/tasks/kept_file.h"
 #include "pvmd/tasks/rank_libraries.h"
 #include "pvmd/tasks/samples.h"
 #include "settings/settings.h"
@@ -25,7 +23,6 @@
 #include "system/paths.h"
 #include "system/proctable.h"
 #include "accounting/measure.h"
-#include "wire/reason.h"
 #include "wire/status.h"
 
 #include <errno.h>
@@ -293,57 +290,18 @@ static void look_at_log(struct daemon *daemon, const struct effect *effect)
 
 /* ---- a host's own folder ---- */
 
-static void replace_bytes(struct strbuf *text, char from, char to)
-{
-    for (size_t i = 0; i < text->length; i++)
-        if (text->text[i] == from)
-            text->text[i] = to;
-}
-
-/* |text| holds the caller's words at first. The answer must fit into the next topic. */
-static void list_folder(struct path_errand *errand)
-{
-    struct strbuf words = errand->text;
-    errand->text = (struct strbuf){0};
-    inventory_make(&errand->text, &(struct inventory_source){errand->path, getenv("HOME"), &words,
-                                                             .text_bytes_max = WIRE_TEXT_BYTES_MAX -
-                                                                               2 * PATH_MAX});
-    replace_bytes(&errand->text, '\0', *FOLDER_SEPARATOR);
-    strbuf_fini(&words);
-}
-
-/* |text| holds the caller's mark at first, and perhaps its inventory. |count| is 1 if the host has
- * a directory for its tasks, and so misses none. */
+/* |text| holds the caller's mark at first, and stays empty if the folder has it. |count| is 1 if
+ * the host has a directory for its tasks, and so misses none. */
 static void compare_folder(struct path_errand *errand)
-{
-    char own[FOLDER_MARK_BYTES];
-    struct strbuf given = errand->text;
-    const size_t start = MIN_OF(strlen(strbuf_text(&given)) + 1, given.length);
-    errand->text = (struct strbuf){0};
-    folder_mark(errand->path, own);
-    if (!*own && !errand->count) {
-        strbuf_addf(&errand->text,
-                    "this directory does not exist there, so tasks run in the home directory");
-    } else if (folder_marks_differ(own, strbuf_text(&given))) {
-        strbuf_addf(&errand->text,
-                    "tasks run in the host's own folder of this name, and the files that they "
-                    "write stay there%s",
-                    start < given.length ? "" : "; the folder is not compared with yours");
-        inventory_compare(
-            &(struct strbuf){.text = given.text + start, .length = given.length - start},
-            errand->path, &errand->text);
-    }
-    strbuf_fini(&given);
-}
-
-/* Writes the code for the sentence that compare_folder() makes without an inventory. */
-static void classify_folder(struct path_errand *errand)
 {
     char own[FOLDER_MARK_BYTES];
     folder_mark(errand->path, own);
     const bool is_apart = folder_marks_differ(own, strbuf_text(&errand->text));
     strbuf_fini(&errand->text);
-    strbuf_addf(&errand->text, "%d", is_apart ? REASON_FOLDER_NOT_COMPARED : REASON_OTHER);
+    if (!*own && !errand->count)
+        strbuf_addf(&errand->text, "missing");
+    else if (is_apart)
+        strbuf_addf(&errand->text, "apart");
 }
 
 static void report_errand(struct path_errand *errand)
@@ -351,72 +309,20 @@ static void report_errand(struct path_errand *errand)
     report_lines(errand->daemon, errand->ticket, &errand->text);
 }
 
-/* Names this host in a report that is not empty. */
-static void report_finding(struct path_errand *errand)
-{
-    if (errand->text.length > 0) {
-        report_text(&errand->text, "host", errand->daemon->name);
-        report_end(&errand->text);
-    }
-    report_errand(errand);
-}
-
-/* |text| holds the caller's mark at first. |count| is the start of the caller's first task. */
-static void find_kept(struct path_errand *errand)
-{
-    char own[FOLDER_MARK_BYTES];
-    folder_mark(errand->path, own);
-    const bool is_apart = folder_marks_differ(own, strbuf_text(&errand->text));
-    strbuf_fini(&errand->text);
-    if (is_apart && errand->count != UINT64_MAX)
-        kept_file_report(errand->path, clock_now_ns() - errand->count, &errand->text);
-}
-
-static void look_at_kept(struct daemon *daemon, const struct effect *effect)
-{
-    const char *mark = effect->text + strlen("kept "), *blank = strchr(mark, ' ');
-    struct path_errand errand = {.work = find_kept,
-                                 .finish = report_finding,
-                                 .ticket = effect->ticket,
-                                 .count = effect->count};
-    if (!blank) {
-        report_result(daemon, effect->ticket, STATUS_BAD_PARAM, NULL);
-        return;
-    }
-    strbuf_add(&errand.text, mark, (size_t)(blank - mark));
-    submit_errand(daemon, &errand, blank + 1);
-}
-
-/* The topic goes on with the folder, and then with a list of strings. */
-static void submit_folder(struct daemon *daemon, const struct effect *effect,
-                          void (*work)(struct path_errand *errand))
+/* The topic goes on with the folder and the mark, each ended by FOLDER_SEPARATOR. */
+static void look_at_folder(struct daemon *daemon, const struct effect *effect)
 {
     char path[PATH_MAX];
-    const char *folder = strchr(effect->text, ' ') + 1;
+    const char *folder = effect->text + strlen("folder ");
     const size_t length = strcspn(folder, FOLDER_SEPARATOR);
-    struct path_errand errand = {.work = work,
+    const char *mark = folder[length] ? folder + length + 1 : "";
+    struct path_errand errand = {.work = compare_folder,
                                  .finish = report_errand,
                                  .ticket = effect->ticket,
                                  .count = daemon->tasks.has_directory};
     str_format(path, sizeof(path), "%.*s", (int)length, folder);
-    strbuf_addf(&errand.text, "%s", folder[length] ? folder + length + 1 : "");
-    replace_bytes(&errand.text, *FOLDER_SEPARATOR, '\0');
+    strbuf_add(&errand.text, mark, strcspn(mark, FOLDER_SEPARATOR));
     submit_errand(daemon, &errand, path);
-}
-
-static void look_at_folder(struct daemon *daemon, const struct effect *effect)
-{
-    submit_folder(daemon, effect, compare_folder);
-}
-
-static void look_at_folder_code(struct daemon *daemon, const struct effect *effect)
-{
-    submit_folder(daemon, effect, classify_folder);
-}
-
-static void look_at_inventory(struct daemon *daemon, const struct effect *effect)
-{
-    submit_folder(daemon, effect, list_folder);
 }
 
 /* ---- the processes of an earlier job ---- */
@@ -431,6 +337,16 @@ static void note_marked(void *report, pid_t pid)
 static void find_marked(struct path_errand *errand)
 {
     proctable_find((const char *const[]){errand->path, errand->path}, note_marked, &errand->text);
+}
+
+/* Names this host in a report that is not empty. */
+static void report_finding(struct path_errand *errand)
+{
+    if (errand->text.length > 0) {
+        report_text(&errand->text, "host", errand->daemon->name);
+        report_end(&errand->text);
+    }
+    report_errand(errand);
 }
 
 static void look_at_marked(struct daemon *daemon, const struct effect *effect)
@@ -549,9 +465,6 @@ void perform_look(struct daemon *daemon, struct effect *effect)
                  {"paths", look_at_paths},
                  {"addresses", look_at_paths},
                  {"folder ", look_at_folder},
-                 {"folder-code ", look_at_folder_code},
-                 {"inventory ", look_at_inventory},
-                 {"kept ", look_at_kept},
                  {"settings", look_at_settings},
                  {"marked ", look_at_marked}};
     ARRAY_EACH(row, looks, ARRAY_LEN(looks)) {

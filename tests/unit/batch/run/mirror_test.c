@@ -55,9 +55,7 @@ static void begin(struct transfer *run)
     *run = (struct transfer){
         .upload.may_refer = may_refer,
         .download = {.project = project, .fallback = top, .problem = &run->problem}};
-    inventory_make(&run->inventory, &(struct inventory_source){.folder = project,
-                                                               .text_bytes_max = SIZE_MAX,
-                                                               .is_for_copy = true});
+    inventory_make(&run->inventory, &(struct inventory_source){.folder = project});
     hashing_run(project, &run->inventory, go_on, NULL);
     mirror_upload_begin(&run->upload, &run->inventory, &run->out);
 }
