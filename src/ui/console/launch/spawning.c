@@ -24,6 +24,7 @@ struct attempt {
     const struct spawning *spawning;
     struct spawn_request request;
     struct spawned *spawned;
+    size_t capacity; /* of its mapping */
     struct spans computers;
     struct arena texts;
     struct strbuf error;
@@ -48,16 +49,19 @@ static const char *translate(struct attempt *attempt, const char *path)
 
 static const char *translate_list(struct attempt *attempt, const char *paths)
 {
-    const char *list = "";
+    struct strbuf list = {0}, path = {0};
     for (size_t length; *(paths += strspn(paths, ":")); paths += length) {
         length = strcspn(paths, ":");
-        const char *path = arena_format(&attempt->texts, "%.*s", (int)length, paths);
-        need_memory(path != nullptr);
-        list = arena_format(&attempt->texts, "%s%s%s", list, *list ? ":" : "",
-                            translate(attempt, path));
-        need_memory(list != nullptr);
+        text_cut(&path, 0);
+        text_add(&path, paths, length);
+        text_addf(&list, "%s%s", list.length > 0 ? ":" : "",
+                  translate(attempt, strbuf_text(&path)));
     }
-    return *list ? list : nullptr;
+    const char *kept = list.length > 0 ? arena_strdup(&attempt->texts, list.text) : nullptr;
+    need_memory(kept || list.length == 0);
+    strbuf_fini(&list);
+    strbuf_fini(&path);
+    return kept;
 }
 
 static void find_program(struct attempt *attempt, struct mpirun_program command,
@@ -120,8 +124,7 @@ static void add_ranks(struct attempt *attempt, struct launch_part *part, const s
     if (all->size + more->size > RANK_COUNT_MAX)
         text_fail(&attempt->error, "a spawn may have at most %d ranks; start fewer",
                   RANK_COUNT_MAX);
-    all->computers = mem_realloc(all->computers, (all->size + more->size) * sizeof(size_t));
-    need_memory(all->computers != nullptr);
+    need_memory(MEM_GROW(&all->computers, &attempt->capacity, all->size + more->size) == 0);
     part->count = more->size;
     ARRAY_EACH(computer, more->computers, more->size) {
         all->computers[all->size++] = *computer;
