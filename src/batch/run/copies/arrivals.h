@@ -7,7 +7,7 @@
  *     The state of a checkpoint stays among the backups until the next checkpoint is complete.
  *   - A file that was stored beside its name goes on under that other name, until a sync.
  *   - The new end of a file is appended to ours, if ours has just the bytes before it. So `tail -f`
- *     follows it. What watched calls have only appended is added in any case.
+ *     follows it. Mere appends by watched calls are added in any case.
  *
  * A killed task may leave a database torn, and one file may depend on another. So if the changes of
  * such tasks would overwrite a file, all of them go to the backups. Only the removal of an empty

@@ -175,7 +175,7 @@ static void open_write_log(struct output *output, bool continues)
         path_format(path, "%s" WRITE_LOG_ENDING, options->log);
     else
         path_format(path, "%s/" WRITE_LOG_ENDING, options->results);
-    write_log_open((struct write_log_setup){path, .continues = continues}, &doubts);
+    write_log_open((struct write_log_setup){.path = path, .continues = continues}, &doubts);
     tell_conflicts(output, &doubts);
 }
 
