@@ -360,7 +360,9 @@ struct conflict sharing_judge_listing(const struct path_use *lister, const struc
 
 struct conflict sharing_judge_below(const struct path_use *user, const struct path_use *changer)
 {
-    if (user->place == changer->place || has_ended_before(user, changer, OPEN_UNCHANGED))
+    const bool would_have_moved = has_changed_contents(user) && !is_temporary(user);
+    if (user->place == changer->place ||
+        (!would_have_moved && has_ended_before(user, changer, OPEN_UNCHANGED)))
         return (struct conflict){.kind = CONFLICT_NONE};
     return (struct conflict){CONFLICT_BELOW, user, changer, !sharing_has_changed(user)};
 }
