@@ -273,7 +273,7 @@ static struct conflict judge_pair(const struct path_use *user, const struct path
 {
     enum conflict_kind kind = CONFLICT_NONE;
     if (has_any(changer, OPEN_HAS_LOCKED_ALONE) && has_any(user, OPEN_HAS_LOCKED) &&
-        !are_apart(user, changer))
+        (has_any(user, OPEN_HAS_LOCKED_ALONE) || !has_ended_before(user, changer, OPEN_UNCHANGED)))
         kind = CONFLICT_LOCK;
     else if (has_changed_contents(changer) && has_changed_contents(user))
         kind = judge_writer(user, changer, original);
