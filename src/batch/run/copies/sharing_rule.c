@@ -252,7 +252,7 @@ static enum conflict_kind judge_writer(const struct path_use *user, const struct
     if (are_equal_files(user, changer))
         return CONFLICT_NONE;
     const bool has_user_cleared = has_only_cleared(user);
-    if (has_user_cleared == has_only_cleared(changer))
+    if (has_user_cleared == has_only_cleared(changer) || has_any(changer, OPEN_HAS_EXCLUDED))
         return CONFLICT_WRITERS;
     return has_user_cleared ? judge_clearer(user, changer) : CONFLICT_NONE;
 }

@@ -158,6 +158,8 @@ static void test_stories(void)
         {"new 0d 0>1 1m", CONFLICT_MISS, "only one does"},
         {"new 0d 1d 0x 1x", CONFLICT_WRITERS, "a directory as a lock"},
         {"old 0L 1L", CONFLICT_LOCK, "two locks"},
+        {"old 0L 0>1 1L", CONFLICT_LOCK, "the first may still be held"},
+        {"new 0e 0>1 1X 1e", CONFLICT_WRITERS, "a claim of a name that is taken"},
         {"old 0l 1l", CONFLICT_NONE, "shared locks"},
         {"old 0e 1e 0>1 1w", CONFLICT_NONE, "all open what one writes"},
         {"old 1w 1>0 0e", CONFLICT_CLEARED, "it is emptied afterwards"},
