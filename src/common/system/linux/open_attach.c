@@ -5,6 +5,7 @@
 #include "system/linux/open_program.h"
 #include "system/linux/open_watcher.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -16,6 +17,14 @@
 enum { EXIT_CANNOT_RUN = 126, EXIT_NOT_FOUND };
 
 const bool open_hook_exists = true;
+
+void open_hook_pause(void)
+{
+    bool (*set_pause)(bool);
+    *(void **)&set_pause = dlsym(RTLD_DEFAULT, OPEN_HOOK_PAUSE);
+    if (set_pause)
+        set_pause(true);
+}
 
 /* With --same-path the program's path may be valid only where it will run. */
 static enum program_way choose_way(struct view *view, const char *directory,

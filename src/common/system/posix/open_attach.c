@@ -11,6 +11,10 @@ void *open_hook_attach(struct open_record *record, const char *record_path, cons
     return nullptr;
 }
 
+void open_hook_pause(void)
+{
+}
+
 int open_hook_main(char **words)
 {
     return 1;
