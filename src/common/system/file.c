@@ -99,6 +99,9 @@ uint64_t file_birth_us(const char *path, const struct stat *status)
     if (statx(AT_FDCWD, path, 0, STATX_BTIME, &more) == 0 && more.stx_mask & STATX_BTIME)
         birth_ns = timespec_ns((struct timespec){more.stx_btime.tv_sec, more.stx_btime.tv_nsec});
 #endif
+    struct stat link;
+    if (lstat(path, &link) == 0 && S_ISLNK(link.st_mode))
+        birth_ns = MAX_OF(birth_ns, timespec_ns(link.st_ctim));
     return (uint64_t)birth_ns / NS_PER_US;
 }
 

@@ -34,7 +34,7 @@ int file_make_parents(const char *path, mode_t mode);
 /* True if |name| in |folder| leads to a file of any kind. */
 bool file_exists_in(const char *folder, const char *name);
 /* When the file |path|, which has |status|, was created, in microseconds since 1970. Where that is
- * not known, it is the time of its last change. */
+ * not known, it is the time of its last change. A link counts if it is younger than its target. */
 uint64_t file_birth_us(const char *path, const struct stat *status);
 /* True if |path| leads to a regular file that this user may execute. */
 bool file_is_executable(const char *path);
