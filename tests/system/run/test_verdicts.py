@@ -3,6 +3,8 @@
 verdict (pvm-files(7), "The rule"). Hidden directories in a home are each host's own, so they hold
 the gates."""
 import json
+import pathlib
+import tempfile
 
 import pytest
 
@@ -127,6 +129,19 @@ def test_a_result_that_stays_on_the_host_fails_each_job_and_is_not_logged(vm, no
     events = vm.sh(f"{AWAY} -S north --json ./job ::: 3", status=1).out.splitlines()
     assert [event for event in map(json.loads, events) if event["event"] == "done"
             and "data/total" in str(event)]
+
+
+def test_a_result_in_tmp_counts_but_scratch_does_not(vm, north):
+    with tempfile.TemporaryDirectory(dir="/tmp") as place:
+        vm.sh(f"{AWAY} -S north 'echo {{}} | tee /tmp/scratch >$(mktemp -d)/more' ::: 1")
+        pvmtest.give(write(pathlib.Path(place, "a"), "2\n1\n").parent)
+        vm.sh(f"{AWAY} -S north 'sort {{}} >{{}}.sorted' ::: {place}/a", "", 1, "a.sorted on north")
+
+
+def test_return_may_name_a_file_of_the_last_run(vm, north):
+    for text in "first\n", "second\n":
+        vm.write("a", text)
+        vm.sh(f"{AWAY} -S north --trc {{}}.out cp {{}} {{}}.out ::: a; cat a.out", text)
 
 
 def test_return_does_not_take_an_old_file_of_the_host(vm, north):

@@ -298,6 +298,10 @@ static enum fault judge_write(struct trial *trial)
     struct stat base;
     if (stat(fact->detail, &base) < 0 || !S_ISDIR(base.st_mode) || access(fact->detail, W_OK) < 0)
         return FAULT_NONE;
+    if (fact->flags & FACT_IS_TEMPORARY &&
+        (file_birth_us(fact->detail, &base) > judge->brief.began_us || base.st_uid != geteuid() ||
+         ownership_is_tools(fact->detail)))
+        return FAULT_NONE;
     if (base.st_uid == 0 && geteuid() != 0)
         base.st_uid = geteuid(); /* as /data, in which all may write */
     if (!is_hers(judge, trial->exists ? fact->path : fact->detail,

@@ -8,6 +8,7 @@
 #include "system/file.h"
 
 #include <fnmatch.h>
+#include <pwd.h>
 #include <unistd.h>
 
 /* Each pattern stands for all below it too. */
@@ -55,9 +56,29 @@ static bool lies_in_any(const char *path, const char *const *directories)
     return *directories != nullptr;
 }
 
+const char *ownership_temporary_root(const char *path)
+{
+    if (path_lies_in(path, "/tmp"))
+        return "/tmp";
+    return path_lies_in(path, "/var/tmp") ? "/var/tmp" : nullptr;
+}
+
 bool ownership_is_temporary(const char *path)
 {
-    return lies_in_any(path, NAMES("/tmp", "/var/tmp", "/run", "/var/run", "/var/lock"));
+    return ownership_temporary_root(path) ||
+           lies_in_any(path, NAMES("/run", "/var/run", "/var/lock"));
+}
+
+bool ownership_is_tools(const char *directory)
+{
+    char number[24];
+    const char *name = program_last_name(directory), *ending = name + strlen(name);
+    const struct passwd *account = getpwuid(geteuid());
+    while (ending > name && !strchr("-_.", ending[-1]))
+        ending--;
+    str_format(number, sizeof(number), "%u", (unsigned)geteuid());
+    return *name == '.' || (ending > name && (str_equal(ending, number) ||
+                                              (account && str_equal(ending, account->pw_name))));
 }
 
 bool ownership_is_systems(const char *path, const struct stat *status)

@@ -18,6 +18,10 @@ enum home_owner {
 enum home_owner ownership_in_home(const char *name, bool is_directory);
 /* True at and below /tmp and its like. No I/O. */
 bool ownership_is_temporary(const char *path);
+/* Returns "/tmp" or "/var/tmp" if |path| is or lies in it, else nullptr. No I/O. */
+const char *ownership_temporary_root(const char *path);
+/* True for a directory there that a tool keeps for the user, such as /tmp/pytest-of-ann. */
+bool ownership_is_tools(const char *directory);
 /* True if the file at |path| outside the home is a part of the system: root's, or if the user is
  * root, in a directory for installed software. */
 bool ownership_is_systems(const char *path, const struct stat *status);

@@ -136,6 +136,8 @@ static void tell_miss(const struct hearing *hearing, const struct use *use)
 {
     const char *own_project = hearing->around.scene->own_project;
     struct fact fact = fact_of(hearing, use, FACT_MISS, OPEN_LAST_MISS);
+    if (location_is_among(hearing->around.scene->returned, use->here))
+        return; /* the user has called it a result */
     if (use->flags & OPEN_ANY_CHANGE || !hearing->has_ended) {
         if (use->region == REGION_TEMPORARY || use->region == REGION_SETTINGS)
             return;
@@ -230,15 +232,47 @@ static bool comes_back(const struct hearing *hearing, const struct use *use)
     return location_is_among(scene->returned, use->here);
 }
 
+/* True if the command names a file in |directory| that the programs have found and read. */
+static bool has_input_in(const struct hearing *hearing, const char *directory)
+{
+    const struct open_record *record = hearing->record;
+    const char *command = hearing->around.scene->command;
+    for (const struct open_entry *entry = nullptr;
+         command && (entry = open_record_next(record, entry));) {
+        const char *name = open_entry_name(record, entry), *rest = path_below(name, directory);
+        if (rest && !strchr(rest, '/') && entry->flags & OPEN_EXISTED &&
+            entry->flags & OPEN_HAS_READ_FIRST && strstr(command, name))
+            return true;
+    }
+    return false;
+}
+
+/* A file in /tmp may be a result if it lies beside an input, or in a directory that she has too.
+ * Then this writes that |base|. */
+static bool may_be_result(const struct hearing *hearing, const struct use *use,
+                          char base[PATH_BYTES], struct fact *fact)
+{
+    const char *root = ownership_temporary_root(use->here), *tmpdir = hearing->around.tmpdir;
+    if (!root || (path_below(use->here, tmpdir) && strlen(tmpdir) > strlen(root) + 1))
+        return false;
+    const char *slash = strchr(use->here + MIN_OF(strlen(root) + 1, strlen(use->here)), '/');
+    path_format(base, "%.*s", (int)(slash ? (size_t)(slash - use->here) : strlen(root)), use->here);
+    if (slash)
+        fact->flags |= FACT_IS_TEMPORARY;
+    return slash || has_input_in(hearing, root);
+}
+
 /* A new directory is no result by itself, but one that a rename has brought has files. */
 static void tell_change(struct hearing *hearing, const struct use *use)
 {
-    char base[PATH_BYTES];
+    char base[PATH_BYTES], top[PATH_BYTES];
     struct stat status;
     struct fact fact = fact_of(hearing, use, FACT_WRITE, OPEN_LAST_USE);
-    if ((use->region != REGION_OUTSIDE && use->region != REGION_BESIDE) ||
+    const bool is_temporary = use->region == REGION_TEMPORARY;
+    if ((is_temporary ? !may_be_result(hearing, use, base, &fact)
+                      : use->region != REGION_OUTSIDE && use->region != REGION_BESIDE) ||
         comes_back(hearing, use) ||
-        ownership_find_environment(&hearing->environments, use->here, base) != ENVIRONMENT_NONE)
+        ownership_find_environment(&hearing->environments, use->here, top) != ENVIRONMENT_NONE)
         return;
     if (lstat(use->here, &status) < 0) {
         fact.kind = FACT_REMOVAL;
@@ -246,7 +280,8 @@ static void tell_change(struct hearing *hearing, const struct use *use)
             fact_write(&fact, hearing->evidence);
     } else if (S_ISDIR(status.st_mode) ? use->flags & OPEN_HAS_REPLACED
                                        : S_ISREG(status.st_mode) || S_ISLNK(status.st_mode)) {
-        find_base(hearing, use, base);
+        if (!is_temporary)
+            find_base(hearing, use, base);
         fact.detail = base;
         add_contents(hearing, use, &status, &fact);
         fact_write(&fact, hearing->evidence);
