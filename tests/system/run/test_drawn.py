@@ -63,6 +63,7 @@ REFUSALS = {
         "unknown option .* which GNU parallel has|only GNU parallel replaces|"
         "the header has no column|--halt-on-error takes .* not .*(%|done=)"),
     "Here it counts the copies of one program": "-n starts copies|the copies of -n run together",
+    "Among linked inputs it is an error": ".*a blank line before it would shift the pairs",
     "an input that could be code stops the run": ".* is refused, because it stands",
 }
 # Entries with a warning. Each says what a line means here, and so gives another line, with which
@@ -72,6 +73,7 @@ WARNINGS = {
     "Here both strings are replaced": ("columns such as .* are replaced as", with_usual_string),
     "Here a blank line is a job only": (".*blank lines are skipped", without_blank_lines),
 }
+SKIPPED_ENTRY = "the failures that it skips"
 # The entry on lines that only GNU parallel refuses, and the pairs of options that it means.
 PAIRS_ENTRY = "They are refused. Here they work."
 PAIRS = [(["--pipe"], ["--bar", "--eta"]),
@@ -135,12 +137,15 @@ def as_warned(line, err):
 
 
 def excuse(line, theirs, ours, err):
-    """The entry of the manual on the refusal in one of these Results, or None."""
+    """The entry of the manual on the refusal or the status in one of these Results, or None."""
     if ours.status not in (*range(FAILED_MAX + 1), REFUSED, theirs.status):
         return None
     for entry, pattern in REFUSALS.items():
         if ours.status == REFUSED and has_said(pattern, err):
             return entry
+    if (ours._replace(status=theirs.status) == theirs and
+            has_said(f"{ours.status - theirs.status} of the skipped jobs had failed", err)):
+        return SKIPPED_ENTRY
     if theirs.status == REFUSED != ours.status:
         has_pair = any(line.has(*one) and line.has(*other) for one, other in PAIRS)
         return PAIRS_ENTRY if has_pair else None
@@ -291,7 +296,7 @@ def judge(build):
 
 def test_the_manual_has_the_known_differences(build):
     manual = (build.source / "docs/reference/pvm-parallel.7.md").read_text()
-    for entry in *REFUSALS, *WARNINGS, PAIRS_ENTRY, *DOCUMENTED:
+    for entry in *REFUSALS, *WARNINGS, SKIPPED_ENTRY, PAIRS_ENTRY, *DOCUMENTED:
         assert entry in manual
 
 
