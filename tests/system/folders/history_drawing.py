@@ -2,7 +2,7 @@
 """Draws a working day for test_histories.py: a job, and the steps of its user.
 
 The job of a key counts its starts in a checkpoint, and fails until that reaches the number in the
-file KEY.need. If its home has hold.KEY, it waits after its work."""
+file KEY.need. If its home has .gates/hold.KEY, it waits after its work."""
 import random
 from typing import NamedTuple
 
@@ -32,8 +32,8 @@ k=$1 n=$(($(cat $1.state 2>/dev/null || echo 0) + 1))
 v="$n $(cat settings)"
 %s
 echo $n >$k.state
-: >~/came.$k
-while [ -e ~/hold.$k ]; do sleep 0.02; done
+mkdir -p ~/.gates; : >~/.gates/came.$k
+while [ -e ~/.gates/hold.$k ]; do sleep 0.02; done
 [ $n -ge $(cat $k.need) ]
 """
 PROJECT = f"""mkdir out; echo first >settings

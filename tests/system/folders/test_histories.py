@@ -97,7 +97,7 @@ class Day:
         """Starts a run, and yields its process when the jobs of |keys| wait."""
         self.forget_run()
         self.command, self.is_detached = "pvm run " + options, is_detached
-        holds = [write(home / f"hold.{key}", "") for home in self.homes for key in keys]
+        holds = [write(home / f".gates/hold.{key}", "") for home in self.homes for key in keys]
         for hold in holds:
             hold.with_stem("came").unlink(missing_ok=True)
         try:

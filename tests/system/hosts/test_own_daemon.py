@@ -87,7 +87,7 @@ def running(site, daemon):
 def join(site, copies):
     assert "1 successful" in site.pvm("add", SOUTH).out
     assert site.log().count("copied pvmd") == copies
-    bundle, = site.south.home.glob(".cache/pvm/*")
+    bundle, = (daemon.parent for daemon in site.south.home.glob(".cache/pvm/*/pvmd"))
     assert not list(bundle.glob("new.*"))
     return bundle
 

@@ -53,6 +53,9 @@ def test_a_command_sends_no_secret(vm, north, command):
     (vm.home / "config").write_text(f"IdentityFile {vm.folder}/key.pem\n")
     vm.sh("cp key.pem copy; ln key.pem hard; ln -s key.pem soft; sed s/secret/public/ hard >alike")
     vm.sh("pvm add north >&2")
+    vm.sh(f"{RUN} --once cat soft", "", status=None, err="key for ssh")
+    expect_no_secret(vm)
+    vm.sh("rm soft")
     vm.sh(COMMANDS[command], "./alike ./input\n")
     expect_no_secret(vm)
 
@@ -91,6 +94,7 @@ def test_a_secret_variable_travels_only_by_its_name(vm, north, start, option):
     vm.sh(f"{start} ./show 1", status=1, err="MY_API_KEY")
     vm.sh(f"{start} {option} MY_API_KEY ./show 0", "plum/2\n")
     vm.sh(f"{start} printenv MY_API_KEY", "plum\n")
+    vm.sh("pvm delete north >&2")
     vm.sh("pvm run --once ./show 0; pvm -np 1 ./show 0; pvm mpirun -n 1 ./show 0", "plum/2\n" * 3)
 
 
@@ -173,7 +177,8 @@ def test_the_rules_for_the_home_apply_behind_links(vm, north):
     vm.sh("ln -s ../users/ann home; ln -s ../users all; pvm add north >&2")
     as_ann = "HOME=~/users/ann "
     vm.write("../users/sets", "sets\n")
-    vm.sh(f"{as_ann}{RUN} --once {SHOW}", "./all/sets ./input\n", err="home/* (your home")
+    vm.sh(f"{as_ann}{RUN} --once {SHOW}", "", 255, "listed ../users/ann")
+    vm.sh(f"{as_ann}{RUN} --per-host ../users/ann --once {SHOW}", "./all/sets ./input\n")
     for command in "cat ::: home/.token", "--once 'cat all/ann/*/n* | wc'", \
             "--once 'echo >>home/data/notes'":
         vm.sh(f"{as_ann}{RUN} {command}", "", 1, "is your home directory")
