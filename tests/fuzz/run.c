@@ -10,6 +10,7 @@
 #include "run/input/table.h"
 #include "run/util/termseq.h"
 #include "run/verdict/facts.h"
+#include "run/verdict/judge.h"
 #include "run/verdict/packages.h"
 
 #include <string.h>
