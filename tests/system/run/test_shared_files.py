@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Jobs that write the same file end as they could have on one computer, or the run fails."""
 import os
+import shutil
 import signal
 
 import pytest
@@ -38,6 +39,12 @@ LINES = [
     # Overwriting, and what never conflicts.
     ("RUN 'echo {} >log' ::: 1 2; cat log log.job2", "1\n2\n", 0, "stored as log.job2"),
     ("RUN 'rm -f log; echo {} >>log' ::: 1 2; cat log", "1\n", 0, "stored as log.job2"),
+    ("mkdir o; echo 0 >o/r; echo o >.pvmignore; RUN 'rm -rf o; mkdir o; echo {} >>o/r' ::: 1"
+     "; cat o/r", "1\n", 0, None),
+    ("echo 0 >r.txt; echo r.txt >.pvmignore; RUN 'rm -f *.txt; echo {} >>r.txt' ::: 1; cat r.txt",
+     "1\n", 0, None),
+    ("RUN 'echo {} >o{}; cp o{} last' ::: 1 2; cat last", "1\n", 0, "stored as last.job2"),
+    ("RUN '[ -e a.o ] || { cat /bin/true; echo {}; } >a.o' ::: 1 2", "", 0, "stored as a.o.job2"),
     ("RUN 'mkdir -p o; [ -e index ] || echo i >index; touch stamp; echo {} >t; mv t o/{}' ::: 1 2"
      "; ls . o", ".:\nindex\no\nstamp\n\no:\n1\n2\n", 0, QUIET),
     ("mkdir d; echo 1 >d/f; : >d/e; touch -d 2020-01-01 d/*; tar cf a.tar d; mv d in"
@@ -55,6 +62,8 @@ LINES = [
     ("RUN 'touch r; [ -s r ] || echo h >>r; echo {} >>r' ::: 1 2", "", 255, "header line"),
     ("RUN 'echo x >>r; wc -l <r >/dev/null; : {}' ::: 1 2", "", 255, "read and then changed r"),
     ("RUN 'set -C; : >lock; : {}' ::: 1 2", "", 255, "exclusively created lock"),
+    ("RUN 'echo {} >o{}; ln o{} lock' ::: 1 2", "", 255, "exclusively created lock"),
+    ("RUN 'echo {} >o{}; [ -e best ] || cp o{} best' ::: 1 2", "", 255, "then wrote best"),
     (f'echo "{SQL}" >s; RUN python3 s ::: 1 2', "", 255, " db, which"),
     ("echo 0 >r; RUN eval ::: 'echo 1 >>r' 'echo 2 >r'; echo $?; cat r r.job2", "255\n0\n1\n2\n", 0,
      "job 2 on north overwrote r"),
@@ -101,6 +110,27 @@ def common_desk(build):
 def test_line(corner, line, out, status, err):
     line = line.replace("RUN", "pvm run -kj1 --only-hosts -S north")
     corner.sh("mkdir p; cd p; " + line, out, status, err)
+
+
+def test_fortran_overwrites_and_appends(corner):
+    if not shutil.which("gfortran"):
+        pytest.skip("it needs gfortran")
+    corner.write("w.f90", """
+        character :: job
+        call get_command_argument(1, job)
+        open(11, file='new'); open(12, file='old'); open(13, file='lines', position='Append')
+        open(14, file='more', access='append', action='write')
+        do i = 10, 14
+            write(i, '(a)') job
+        end do
+        if (job < '3') stop
+        open(15, file='table', access='direct', recl=1)
+        write(15, rec=ichar(job)) job
+        end""")
+    run = "pvm run -kj1 --only-hosts -S north ./w :::"
+    corner.sh(f"gfortran w.f90 -o w; echo before >old; {run} 1 2 && cat fort.10 new old lines more",
+              "1\n1\n1\n1\n2\n1\n2\n", err="stored as new.job2")
+    corner.sh(f"{run} 3 4", status=255, err="changed table")
 
 
 def test_jobs_here_and_in_copies_append_at_once(corner):

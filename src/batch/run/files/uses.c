@@ -8,8 +8,11 @@
 #include "run/storing/writers_rule.h"
 #include "system/file.h"
 
+#include <fcntl.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 enum { TICK_US = 20 * US_PER_MS }; /* the times of files lag behind the clock */
 
@@ -43,14 +46,31 @@ static uint64_t source_key(uint64_t size_bytes, const char *name)
     return hash_text(hash_number(HASH_BEGIN, size_bytes), program_last_name(name));
 }
 
+/* For a file that the job has written and then read. A lock that it has read back is none. */
+static void add_own_source(struct uses *uses, const struct open_entry *entry)
+{
+    char buffer[PATH_BYTES];
+    struct stat status;
+    if (!(entry->flags & OPEN_HAS_READ) || !(entry->flags & OPEN_ANY_CHANGE) ||
+        entry->flags & OPEN_HAS_EXCLUDED ||
+        stat(path_of(uses->record, entry, buffer), &status) < 0 || status.st_size == 0 ||
+        status.st_nlink > 1)
+        return;
+    const uint64_t key = source_key((uint64_t)status.st_size, "");
+    if (!map_get(&uses->sources, key))
+        need_memory(map_put(&uses->sources, key, (void *)entry) == 0);
+}
+
 static void list_sources(struct uses *uses)
 {
     const struct open_entry *entry = nullptr;
     while (!uses->has_sources && (entry = open_record_next(uses->record, entry))) {
         const uint64_t size_bytes = entry->first.size_bytes;
         const char *name = open_entry_name(uses->record, entry);
-        if (!(entry->flags & OPEN_EXISTED) || !(entry->flags & OPEN_HAS_READ_FIRST))
+        if (!(entry->flags & OPEN_EXISTED) || !(entry->flags & OPEN_HAS_READ_FIRST)) {
+            add_own_source(uses, entry);
             continue;
+        }
         need_memory(map_put(&uses->sources, source_key(size_bytes, name), (void *)entry) == 0 &&
                     (size_bytes == 0 ||
                      map_put(&uses->sources, source_key(size_bytes, ""), (void *)entry) == 0));
@@ -71,15 +91,69 @@ static bool equals_source(const struct uses *uses, const char *name, const char 
 }
 
 /* cp, tar and gunzip create their files with O_EXCL, but not as locks. Such a file has been given
- * an earlier time, or equals one that the job has read. */
-static bool is_copy(struct uses *uses, const struct open_entry *entry, const char *path,
-                    const struct stat *status)
+ * an earlier time, or equals one that the job has read. cp looks for its target once, and would
+ * overwrite it; a second look is the job's own. */
+static unsigned set_of_claimed(struct uses *uses, const struct open_entry *entry, const char *path,
+                               const struct stat *status, unsigned set)
 {
+    const unsigned unclaimed = (set & ~(unsigned)USE_CLAIMS) | USE_MISSES;
     if (entry->flags & OPEN_HAS_CHANGED_MODE &&
         file_mtime_ns(status) / NS_PER_US + TICK_US < entry->moments[OPEN_FIRST_USE].time_us)
-        return true;
+        return unclaimed;
     list_sources(uses);
-    return equals_source(uses, path, path, status) || equals_source(uses, "", path, status);
+    if (!equals_source(uses, path, path, status) && !equals_source(uses, "", path, status))
+        return set;
+    const bool is_blind = unclaimed == (USE_CHANGES | USE_MISSES) &&
+                          entry->moments[OPEN_LAST_MISS].tick ==
+                              entry->moments[OPEN_FIRST_USE].tick;
+    return is_blind ? USE_CHANGES | USE_REPLACES : unclaimed;
+}
+
+/* ---- builds ---- */
+
+/* make looks for what it builds, and any job's build will do. They differ by the copy's path. */
+static bool is_compiled(const char *path)
+{
+    char start[8] = {};
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return false;
+    const bool is_read = read(fd, start, sizeof(start)) == sizeof(start);
+    close(fd);
+    return is_read && (memcmp(start, "\177ELF", strlen("\177ELF")) == 0 ||
+                       memcmp(start, "!<arch>\n", sizeof(start)) == 0);
+}
+
+/* ---- removals ---- */
+
+static void list_patterns(struct uses *uses)
+{
+    const struct open_entry *entry = nullptr;
+    while (!uses->has_patterns && (entry = open_record_next(uses->record, entry))) {
+        const char *name = open_entry_name(uses->record, entry);
+        if (entry->flags & OPEN_HAS_REMOVED_NOTHING && strpbrk(name, "*?["))
+            words_add(&uses->patterns, name);
+    }
+    uses->has_patterns = true;
+}
+
+/* True if the job would have removed an older file: with a directory above it, or by a wildcard,
+ * which the shell passes on if nothing matches. */
+static bool has_cleared_place(struct uses *uses, const struct open_entry *entry)
+{
+    char name[PATH_BYTES];
+    str_copy(name, sizeof(name), open_entry_name(uses->record, entry));
+    list_patterns(uses);
+    WORDS_EACH(pattern, &uses->patterns)
+        if (fnmatch(pattern, name, FNM_PATHNAME | FNM_PERIOD | FNM_LEADING_DIR) == 0)
+            return true;
+    for (char *slash; (slash = strrchr(name, '/'));) {
+        *slash = '\0';
+        const struct open_entry *above = open_record_lookup(uses->record, name);
+        if (above && above->flags & (OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_REMOVED))
+            return true;
+    }
+    return false;
 }
 
 /* ---- sets of uses ---- */
@@ -142,8 +216,13 @@ static unsigned set_of_entry(struct uses *uses, const struct open_entry *entry, 
     unsigned set = set_of_flags(entry ? entry->flags : 0);
     if (entry)
         set |= set_of_ensured(entry, set);
-    if (is_new && set & USE_CLAIMS && entry && is_copy(uses, entry, path, status))
-        set = (set & ~(unsigned)USE_CLAIMS) | USE_MISSES;
+    if (is_new && entry && has_cleared_place(uses, entry))
+        return USE_CHANGES | USE_REPLACES;
+    if (is_new && set & USE_CLAIMS && entry)
+        set = set_of_claimed(uses, entry, path, status, set);
+    if (is_new && set & USE_MISSES && !(set & (USE_APPENDS | USE_CLAIMS | USE_LOCKS)) &&
+        is_compiled(path))
+        return USE_CHANGES | USE_REPLACES;
     return is_new && status->st_size == 0 ? narrow_to_empty(set) : set;
 }
 
@@ -217,5 +296,6 @@ void uses_send_in_place(struct uses *uses, struct sender *sender)
 void uses_fini(struct uses *uses)
 {
     map_fini(&uses->sources);
-    uses->has_sources = false;
+    strbuf_fini(&uses->patterns);
+    uses->has_sources = uses->has_patterns = false;
 }

@@ -12,7 +12,8 @@
 struct uses {
     const struct open_record *record;
     struct map sources; /* the entries of the files that were read, by size, and by size and name */
-    bool has_sources;
+    struct strbuf patterns; /* word list: the wildcards that the job has tried to remove */
+    bool has_sources, has_patterns;
 };
 
 /* For the changed file |path|, which has |status|. |known| is what the job found there, or NULL. */

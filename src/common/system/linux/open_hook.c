@@ -4,6 +4,7 @@
 #undef _FILE_OFFSET_BITS
 #undef _TIME_BITS
 #include "system/linux/open_calls.h"
+#include "system/linux/open_hook_fortran.h"
 #include "system/linux/open_hook_programs.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
@@ -74,6 +75,8 @@ static int after_open(struct call *call, int fd)
 {
     notes_after(library_view(), call, fd < 0 ? errno : 0);
     tracks_opened(library_own_view(), fd, call->id, call->flags);
+    if (call->id)
+        tracks_declare(library_own_view(), fd, fortran_use_of(call->at.path, call->flags));
     return fd;
 }
 

@@ -31,6 +31,7 @@ struct map {
 };
 
 static _Atomic uint32_t tracks[TRACKED_MAX]; /* by descriptor */
+static _Atomic bool rewrites[TRACKED_MAX];   /* it is UNIT_REWRITES */
 static _Atomic int track_end;
 static struct map maps[MAPS_MAX];
 static _Atomic size_t map_count; /* of those in use */
@@ -77,6 +78,8 @@ static void set_track(struct view *view, int fd, uint32_t track)
     }
     for (int end = track_end; end <= fd && !atomic_compare_exchange_weak(&track_end, &end, fd + 1);)
         continue;
+    if (rewrites[fd])
+        rewrites[fd] = false;
     change_hold(view, track, true);
     change_hold(view, atomic_exchange(&tracks[fd], track), false);
 }
@@ -97,6 +100,17 @@ void tracks_opened(struct view *view, int fd, uint32_t id, int flags)
     if (id && (flags & O_ACCMODE) == O_RDWR && !library_owns_memory())
         notes_event(view, id, OPEN_READS);
     set_track(view, fd, id ? make_track(view, id, flags) : 0);
+}
+
+/* With sites, the order of the uses decides, and not their kind. */
+void tracks_declare(struct view *view, int fd, enum unit_use use)
+{
+    if (use == UNIT_UNKNOWN || !(track_of(fd) & IS_WRITABLE) || view->record->site_count > 0)
+        return;
+    if (use == UNIT_APPENDS)
+        tracks[fd] |= APPENDS;
+    else
+        rewrites[fd] = true;
 }
 
 void tracks_streamed(struct view *view, int fd, bool reads, bool writes)
@@ -254,8 +268,10 @@ void tracks_wrote(struct view *view, int fd, size_t written_bytes)
     if (!(track & FOLLOWS_WRITES) || !view_enter(view))
         return;
     const int saved_errno = errno;
-    const bool appends = track & APPENDS ||
-                         is_append(view, fd, view_entry(view, id_of(track)), written_bytes);
+    const struct open_entry *entry = view_entry(view, id_of(track));
+    const bool appends = track & APPENDS || is_append(view, fd, entry, written_bytes);
+    if (rewrites[fd] && !appends && !(entry->flags & OPEN_HAS_READ))
+        view_note(view, id_of(track), OPEN_EMPTIES);
     note_transfer(view, fd, FOLLOWS_WRITES, appends ? OPEN_APPENDS : OPEN_OVERWRITES);
     view_leave(view);
     errno = saved_errno;

@@ -6,10 +6,18 @@
 
 #include "system/linux/open_notes.h"
 
+enum unit_use {
+    UNIT_UNKNOWN,
+    UNIT_APPENDS,
+    UNIT_REWRITES /* a write ends the file, so one that comes before any read replaces it */
+};
+
 /* Takes over those that the program has inherited. */
 void tracks_adopt(struct view *view);
 /* |id| may be 0. */
 void tracks_opened(struct view *view, int fd, uint32_t id, int flags);
+/* Follows that for a unit of Fortran. */
+void tracks_declare(struct view *view, int fd, enum unit_use use);
 /* From now on stdio reads and writes it, which the library does not see. */
 void tracks_streamed(struct view *view, int fd, bool reads, bool writes);
 void tracks_copied(struct view *view, int fd, int copy);

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Tells what a Fortran program means to do with the file that it opens. */
+#ifndef SYSTEM_LINUX_OPEN_HOOK_FORTRAN_H
+#define SYSTEM_LINUX_OPEN_HOOK_FORTRAN_H
+
+#include "system/linux/open_tracks.h"
+
+/* For a successful open() of this thread. */
+enum unit_use fortran_use_of(const char *path, int flags);
+
+#endif
