@@ -108,7 +108,8 @@ enum open_mark {
     OPEN_LAST_SEARCH = OPEN_LAST_MISS
 };
 
-/* Flags are only ever added. "First" means before we changed its name or contents. */
+/* Flags are only added, except that the look with which R begins an append is taken back. "First"
+ * means before we changed its name or contents. */
 enum open_flag {
     /* The name at its first use. */
     OPEN_EXISTED = 1 << 0,

@@ -133,6 +133,16 @@ def test_fortran_overwrites_and_appends(corner):
     corner.sh(f"{run} 3 4", status=255, err="changed table")
 
 
+def test_r_appends_unless_it_checks_for_a_header(corner):
+    if not shutil.which("Rscript"):
+        pytest.skip("it needs R")
+    corner.write("s.R", """
+        for (i in 1:2) cat("x\\n", file="r", append=TRUE)
+        if (!file.exists("h")) cat("header\\n", file="h", append=TRUE)""")
+    corner.sh("pvm run -kj1 --only-hosts -S north Rscript --default-packages=base s.R ::: 1 2; "
+              "echo $?; cat r h", "255\n" + "x\n" * 4 + "header\n", err="and then wrote h")
+
+
 def test_jobs_here_and_in_copies_append_at_once(corner):
     corner.sh("seq 120 | pvm run -j2 -S :,north,south 'echo {} >>r; hostname' | sort -u | wc -l; "
               "sort -n r | cmp - <(seq 120); ls", "3\nr\n", err=QUIET)

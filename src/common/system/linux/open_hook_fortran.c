@@ -52,6 +52,11 @@ static enum unit_use use_of_statement(const struct statement *statement)
                                                                           : UNIT_UNKNOWN;
 }
 
+bool fortran_is_opening(void)
+{
+    return opening != nullptr;
+}
+
 enum unit_use fortran_use_of(const char *path, int flags)
 {
     if (opening)

@@ -5,6 +5,8 @@
 
 #include "system/linux/open_tracks.h"
 
+/* True while this thread is in an OPEN statement. */
+bool fortran_is_opening(void);
 /* For a successful open() of this thread. */
 enum unit_use fortran_use_of(const char *path, int flags);
 
