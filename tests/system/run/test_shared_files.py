@@ -148,7 +148,7 @@ def test_jobs_here_and_in_copies_append_at_once(corner):
               "sort -n r | cmp - <(seq 120); ls", "3\nr\n", err=QUIET)
 
 
-def meet(corner, here, there):
+def meet(corner, here, there, is_stored=lambda: True):
     """Runs a job on north while one in the directory itself waits for its files."""
     corner.write("job", f"""
         #!/bin/sh
@@ -162,13 +162,15 @@ def meet(corner, here, there):
     run = corner.begin("bash -c 'sleep 999 & GATE=$! pvm run -j1 --only-hosts -S :,north ./job "
                        "::: 1 2; exit $?'")
     pvmtest.wait_until((corner.folder / "zback").exists, "the files of north")
+    pvmtest.wait_until(is_stored, "those that replace a file, which are stored last")
     corner.go("met")
     return run
 
 
 def test_a_job_here_that_overwrites_a_returned_count_fails(corner):
     corner.write("n", "0\n")
-    run = meet(corner, "n=$(cat n); WAIT; echo $((n + 1)) >n", COUNT.format(1))
+    run = meet(corner, "n=$(cat n); WAIT; echo $((n + 1)) >n", COUNT.format(1),
+               lambda: corner.sh("cat n", status=None, err=None).out == "1\n")
     corner.end(run, status=255, err="read and then changed n, which job")
 
 
