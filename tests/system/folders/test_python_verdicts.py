@@ -43,7 +43,7 @@ def test_files_come_back_from_a_private_directory_before_the_result(vm, south):
         there = ex.options(host="south")
         print(there.submit(own.write, "out.txt").result(), sh("cat out.txt"))
         print(there.submit(use_libraries).result())
-        note = pvm.actor(pathlib.Path, "note", host="south")
+        note = pvm.ActorOptions(host="south").actor(pathlib.Path, "note")
         print(note.write_text("x").result(), sh("cat note"))
     """)
     assert (done.out, done.err) == ("3 new\n0\n1 x\n", "")
@@ -105,6 +105,20 @@ def test_a_change_without_a_sync_is_never_missed(vm):
     after("touch unrelated", "cat data/a.csv")
     """)
     assert done.out.split() == ["refused", "3", "refused", "refused", "refused", "3"]
+
+
+def test_calls_that_count_in_one_file_are_right_or_raise(vm):
+    vm.write("count", "0\n")
+    assert vm.python(HEAD + """
+    with pvm.Executor(2, copy_folder=True) as ex:
+        def count(host):
+            future = ex.options(host=host).submit(sh, "echo $(($(cat count) + 1)) >count")
+            print("raised" if future.exception() else sh("cat count"))
+        for host in "south", pvm.me().host, "south", "south", pvm.me().host:
+            count(host)
+        ex.sync_folder()
+        count("south")
+    """).out.split() == ["1", "2", "raised", "raised", "3", "4"]
 
 
 def test_a_call_that_uses_no_new_file_needs_no_request(vm):

@@ -163,6 +163,21 @@ void arrivals_note_sync(struct arrivals *arrivals)
 
 /* ---- records ---- */
 
+/* A call that builds on a version which has lost the name works on something else than hers. */
+static void judge_alias(struct arrivals *arrivals, const struct file_note *note, const char *alias)
+{
+    const struct origin *origin = arrivals->origin;
+    const char *name = note->name.text;
+    if (origin->sorts_versions || note->role == FILE_REMOVED ||
+        writer_kind_of(writer_of_note(note)) != WRITER_DEPENDS ||
+        (origin->per_host && per_host_matches(origin->per_host, name)))
+        return;
+    text_addf(&arrivals->conflicts,
+              "a call on %s used and then changed that host's version of %s, which is stored as "
+              "%s; call ex.sync_folder() first, or pass per_host=\"%s\"%c",
+              arrivals->job.host, name, alias, name, 0);
+}
+
 /* The time of a link that was stored here is not that on its host. And an edit here may leave
  * size and time as they were. */
 static void adapt_note(struct arrivals *arrivals, struct file_note *note)
@@ -170,6 +185,7 @@ static void adapt_note(struct arrivals *arrivals, struct file_note *note)
     const char *alias = map_get(&arrivals->aliases, path_key(note->name.text));
     struct stat ours;
     if (alias && (note->role == FILE_REMOVED || !S_ISDIR(note->mode))) {
+        judge_alias(arrivals, note, alias);
         text_cut(&note->name, 0);
         text_addf(&note->name, "%s", alias);
     }
