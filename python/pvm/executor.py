@@ -125,13 +125,14 @@ def _environment(ship: "bool | Environment") -> "Environment | None":
 class _UpgradeCheck:
     """The hosts keep the environment that they have got, but new workers here would not."""
 
-    def __init__(self, environment: "Environment", versions: Mapping[str, str]) -> None:
-        self._environment, self._versions = environment, versions
+    def __init__(self, environment: "Environment", versions: Mapping[str, str],
+                 waivers: tuple[str, ...]) -> None:
+        self._environment, self._versions, self._waivers = environment, versions, waivers
         self._imports, self._problem = _versions.OwnImports(), ""
 
     def __call__(self) -> None:
         if self._environment.has_changed() or self._problem:
-            self._problem = self._imports.explain_upgrade(self._versions)
+            self._problem = self._imports.explain_upgrade(self._versions, self._waivers)
         if self._problem:
             raise errors.Error(self._problem, "submit")
 
@@ -495,7 +496,7 @@ class Executor(Submitter):
         origin.variables.extend(_thresholds.variables_for(host.line for host in wanted))
         installer = Installer(_environment(ship))
         if installer.environment:
-            functions.check = _UpgradeCheck(installer.environment, setup.versions)
+            functions.check = _UpgradeCheck(installer.environment, setup.versions, origin.per_host)
         loop: Engine | Client
         if job is not None:
             loop = Client(job, store, max_workers, setup, origin, initializer, initargs, installer,

@@ -51,7 +51,7 @@ STORIES = [
               with pool.executor() as ex:
                   total = sum(ex.map(scaled, [options] * 4))
               options["report"].write_text(str(total))
-          """}, ["python main.py"] * 2, warnings=[r"an argument has the path \S+/report, .*"]),
+          """}, ["python main.py"] * 2),
     Story("give_one_step_more_memory", "pool", {"table": "7", "main.py": """
               import pathlib, pool
               def fit(x):
@@ -112,14 +112,13 @@ STORIES = [
               def rate():
                   import tariffs
                   return tariffs.RATE
-              with pool.executor(ship=True) as ex:
+              with pool.executor(ship=True, per_host="tariffs") as ex:
                   ex.submit(int).result()
                   install.install(20)
                   print(*ex.map(abs, range(4)))
               with pool.executor(ship=True) as ex:
                   print(ex.submit(rate).result())
-          """}, [f"{VENV}; python install.py 1", warns(f"{IN_VENV} main.py", "a new executor")],
-          places="copies"),
+          """}, [f"{VENV}; python install.py 1", f"{IN_VENV} main.py"], places="copies"),
     Story("start_again_with_the_same_environment", "pool", {"install.py": INSTALL, "main.py": """
               import pool
               def rate():

@@ -339,7 +339,8 @@ def test_calls_fail_after_an_upgrade_of_a_package_that_they_import(box):
             upgrade("extra", "1.0", "1.0.1")
             upgrade("extra", "1.0.1", "1.1")
     """).splitlines() == ["1", "1", "extra has changed from 1.0 to 1.1 since this executor sent "
-                          "your environment; create a new executor"]
+                          "your environment; create a new executor, or accept both versions with "
+                          'per_host="extra"']
 
 
 def test_memory_does_not_grow_with_the_size(box):

@@ -79,6 +79,10 @@ def _differs(distribution: Distribution, clients: Mapping[str, str]) -> bool:
         distribution.version)
 
 
+def _matches(patterns: Sequence[str], *names: str) -> bool:
+    return any(fnmatchcase(name, pattern) for name in names for pattern in patterns)
+
+
 class OwnImports:
     """The modules that the script and the user's modules import, in the client."""
 
@@ -103,14 +107,16 @@ class OwnImports:
         found.update(name for code, package in codes for name in imports_in(code, package))
         return frozenset(found | set(map(top_of, found)))
 
-    def explain_upgrade(self, before: Mapping[str, str]) -> str:
+    def explain_upgrade(self, before: Mapping[str, str], waivers: Sequence[str]) -> str:
         """Empty unless one of them is installed in another release than `before`."""
         seen = set[str]()
         for other in (it for entry in sys.path for it in _distributions(str(entry) or ".")):
             if other.name not in seen and _differs(other, before) and any(
-                    _has_module(other, module) for module in self.find()):
+                    _has_module(other, module) for module in self.find()
+                    if not _matches(waivers, other.name, top_of(module))):
                 return (f"{other.name} has changed from {before[other.name]} to {other.version} "
-                        "since this executor sent your environment; create a new executor")
+                        "since this executor sent your environment; create a new executor, or "
+                        f'accept both versions with per_host="{other.name}"')
             seen.add(other.name)
         return ""
 
@@ -137,7 +143,7 @@ class Comparison:
         self._others: dict[str, list[Distribution]] = {}  # by the folder that they lie in
 
     def is_waived(self, *names: str) -> bool:
-        return any(fnmatchcase(name, pattern) for name in names for pattern in self.waivers)
+        return _matches(self.waivers, *names)
 
     def check(self, module: str, file: str) -> str:
         """For a module that the host has in `file`. Returns why the host is unfit, or ""."""
