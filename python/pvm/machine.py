@@ -116,7 +116,7 @@ def is_namesake(name: str) -> bool:
     """True if this process has named a host of that name by a line that leads elsewhere. Ask only
     about a host that has left and come back."""
     records = _session.inquire("line " + _meant[name], 0) if name in _meant else []
-    return any(not record.get("sure") or record.get("host") != name for record in records)
+    return any("tid" not in record or record.get("host") != name for record in records)
 
 
 def _note_meanings(wanted: Iterable[Wanted]) -> None:
