@@ -9,7 +9,7 @@ STORIES = [
           warnings=RESTARTED),
     Story("add_a_remark_between_a_kill_and_its_resume", "tasks", {"table": "name step\n"},
           [SERIES, "simulate_until_killed a table 30", "echo remark >>table",
-           "simulate a table 30"], places="alone copies",
+           "OPTIONS='--per-host table' simulate a table 30"], places="alone copies",
           warnings=[r"pvm: the last pvm in \S+ has not seen the end of its job; .*",
                     r"pvm: warning: (table keeps its|check) bytes 11 to 17 .*"]),
     Story("test_the_restarts_and_then_simulate", "tasks", {"table": "name step\n"},

@@ -38,11 +38,12 @@ python() { PYTHONPATH=$PYTHONPATH:$EVERYDAY "$PYTHON" "$@"; }
 # compile FILE: makes ~/simulation.
 compile() { cc -o ~/simulation "$1" -lgpvm3 -lpvm3; }
 
-# simulate NAME ARGUMENT...: runs or resumes ~/simulation. Each NAME has its own checkpoint.
+# [OPTIONS=...] simulate NAME ARGUMENT...: runs or resumes ~/simulation, with the checkpoint NAME.
 simulate() { (exec_simulation "$@"); }
 
 exec_simulation() {
-    exec pvm $HOSTS --restart --checkpoint ~/"saved-$1" --checkpoint-every 0 -np 2 ~/simulation "$@"
+    exec pvm $HOSTS $OPTIONS --restart --checkpoint ~/"saved-$1" --checkpoint-every 0 -np 2 \
+        ~/simulation "$@"
 }
 
 # Starts a simulation, and returns when both members wait behind a stored commit, as in series.c.

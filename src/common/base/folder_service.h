@@ -108,6 +108,7 @@ enum folder_answer {
     FOLDER_VALUE = 'V',   /* of FOLDER_VARIABLE */
     FOLDER_PLACE = 'H',   /* a pair: the directory of that host's tasks */
     FOLDER_BARE = 'A',    /* beside it, the name of a host whose copy has only the named files */
+    FOLDER_WAIVED = 'D',  /* from "store": a host whose files stay in its directory of wd= */
     FOLDER_APART = 'Y',   /* for a launcher's --named-only: a host that lacks some of her files */
     FOLDER_WRITTEN = 'J', /* from "judge": a host whose copy has changed */
     /* From "judge" and the end, with --checkpoints: a name that tasks have read, missed or listed

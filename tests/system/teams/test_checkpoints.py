@@ -228,10 +228,10 @@ def test_checkpoint_is_refused_after_a_change_of_a_library_that_env_chooses(runn
 
 
 def test_checkpoint_of_a_smaller_problem_fills_no_larger_region_unless_forced(running):
-    job = "-np 2 sh -c 'exec ./seats $(cat input)'"
-    running.write("input", "100")
+    job = "-np 2 sh -c 'exec ./seats $SIZE'"  # a changed file would be refused before the start
+    running.env["SIZE"] = "100"
     stop_at_gate(running, f"{STORE} {job}")
-    running.write("input", "200")
+    running.env["SIZE"] = "200"
     assert re.search("keeps 200 .* has 100 .*--checkpoint-force",
                      running.sh(f"{STORE} {job}", status=3).err)
     running.sh(f"{FORCE} {job}", status=9)  # the program finds the rest unfilled

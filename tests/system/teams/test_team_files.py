@@ -244,6 +244,8 @@ def test_a_project_of_a_release_goes_on_with_its_outputs_and_inputs(vm, release,
 
 def test_each_host_cuts_its_own_files_and_parts_are_named(vm, hosts):
     north, south = hosts.make("north"), hosts.make("south")
+    for host in north, south:
+        host.at_login("export PVM_WD=$HOME")
     job = PVM + " -S {} -np 2 ./team_files a series a own%"
     fail(vm, job.format("north"))
     fail(vm, job.format("north"), step=8)
@@ -255,7 +257,7 @@ def test_each_host_cuts_its_own_files_and_parts_are_named(vm, hosts):
 
 
 def test_a_file_of_a_lost_host_is_named(vm, hosts):
-    hosts.make("north")
+    hosts.make("north").at_login(f"export PVM_WD={vm.folder}")
     job = "-np 2 ./team_files a own%"
     hosts["north"].sh(f"mkdir -p {vm.folder}")
     fail(vm, f"{PVM} -S north {job}")

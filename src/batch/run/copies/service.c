@@ -512,6 +512,9 @@ static void obey_request(struct service *service, char *verb)
         begin_checkpoint(fleet, 0, hosts);
     } else if (str_equal(verb, "store")) {
         store_checkpoint(fleet);
+        MAP_EACH(const struct host_copy, copy, &fleet->agents)
+            if (copy->is_waived)
+                hub_answer(&fleet->hub, FOLDER_WAIVED, NULL, copy->host);
     } else if (str_equal(verb, "complete")) {
         replaced_drop_synced();
     } else if (str_equal(verb, "fetch")) {
@@ -711,6 +714,7 @@ int service_main(char **words)
     if (!service.job_address) /* a worker would take it for something that a job has detached */
         setsid();
     unsetenv("PVMEPID");
+    unsetenv("PVM_SEAL"); /* the client has warned if the virtual machine has a weaker one */
     fleet->hub.tid = part_enrol();
     if (fleet->hub.tid < 0)
         add_failure(fleet, "the folder cannot be offered to the hosts: %s", pvm_reason());

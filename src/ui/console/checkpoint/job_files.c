@@ -12,6 +12,7 @@
 #include "console/checkpoint/search.h"
 #include "console/common/out.h"
 #include "publish/host_table.h"
+#include "run/options/per_host.h"
 #include "system/clock.h"
 #include "system/descriptors.h"
 #include "system/filesystem.h"
@@ -158,9 +159,11 @@ static void note_doubts(struct job_files *files)
     MAP_EACH(const struct output_file, file, &files->resumed.files) {
         char words[PATH_BYTES];
         const bool is_here = str_equal(file->host, files->host);
+        const char *name = outputs_name_in(files->folder, file->record.path);
+        if (files->per_host && per_host_matches(files->per_host, name))
+            continue;
         path_format(words, "bytes %" PRIu64 " to %" PRIu64 " of %s%s%s", file->record.length + 1,
-                    file->tail.start, outputs_name_in(files->folder, file->record.path),
-                    is_here ? "" : " on ", is_here ? "" : file->host);
+                    file->tail.start, name, is_here ? "" : " on ", is_here ? "" : file->host);
         if (file->is_doubtful && !words_have(&files->doubts, words))
             words_add(&files->doubts, words);
     }
@@ -177,7 +180,8 @@ static void explain_doubts(const struct job_files *files)
         text_addf(&line, " and %zu more parts, which are named above", count - NAMED_MAX);
     if (count > 0)
         out_explain("the job counts as failed because of %s; remove them if they are lines of this "
-                    "job, which may be torn or have come twice",
+                    "job, which may be torn or have come twice. If others append to such a file, "
+                    "name it with --per-host when you resume",
                     line.text);
     strbuf_fini(&line);
 }
@@ -492,14 +496,16 @@ void job_files_note_hold(struct job_files *files)
     files->draft.commit_ns = wall_ns();
 }
 
-void job_files_bring_home(struct job_files *files, const struct strbuf *returned)
+void job_files_bring_home(struct job_files *files, const struct strbuf *returned,
+                          const struct strbuf *waived)
 {
     struct outputs away = files->draft;
     char mark[FOLDER_MARK_BYTES];
     files->draft = (struct outputs){.commit_ns = away.commit_ns};
     MAP_EACH(const struct output_file, file, &away.files) {
         struct written_file record = file->record;
-        const bool is_inside = outputs_name_in(files->folder, record.path) != record.path;
+        const bool is_inside = outputs_name_in(files->folder, record.path) != record.path &&
+                               !words_have(waived, file->host);
         if (is_inside)
             folder_mark(record.path, mark);
         if (is_inside && *mark)

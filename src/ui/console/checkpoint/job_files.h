@@ -21,7 +21,8 @@ struct job_files {
     struct outputs resumed; /* at the commit from which the members have started */
     uint64_t resumed_key;   /* tells the checkpoint of |resumed| from all others */
     struct strbuf doubts;   /* word list: the bytes that no start could cut off; the job fails */
-    struct outputs stored;  /* at a later checkpoint, until job_files_tick() */
+    const struct strbuf *per_host; /* patterns of the files whose doubts are waived, or nullptr */
+    struct outputs stored;         /* at a later checkpoint, until job_files_tick() */
     struct outputs draft;
     uint32_t list_count; /* the members that have sent theirs for |draft| */
     uint64_t started_ns; /* of the members, since 1970 */
@@ -64,8 +65,10 @@ void job_files_take_list(struct job_files *files, const char *host, uint64_t sen
 /* All members wait in the draft's commit, so every write until now belongs to that commit. */
 void job_files_note_hold(struct job_files *files);
 /* With --copy-folder, when the files have come back: makes the draft's records those of the files
- * in this folder. The files of the word list |returned| are no inputs. */
-void job_files_bring_home(struct job_files *files, const struct strbuf *returned);
+ * in this folder, except on the hosts |waived|. The files |returned| are no inputs. Both are word
+ * lists. */
+void job_files_bring_home(struct job_files *files, const struct strbuf *returned,
+                          const struct strbuf *waived);
 /* Writes the end of the draft of a team of |size| members. */
 void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out);
 

@@ -19,6 +19,8 @@ struct checkpoint_request {
     /* Brings job_files_take_uses() up to date, or sets |error|. */
     void (*ask_uses)(struct strbuf *error);
     const struct strbuf *returned; /* word list: the names that have come back from the copies */
+    const struct strbuf *waived;   /* word list: the hosts whose files do not come back */
+    const struct strbuf *per_host; /* word list: the patterns of --per-host */
     /* For --check-restart, which has copies, so that the members wait in each stored commit. */
     int only_commit;         /* no other is stored; 0 = any */
     int first_pause_ms;      /* for which the members wait longer in commit 1 */

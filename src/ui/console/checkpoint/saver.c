@@ -149,6 +149,7 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         saver_free(saver);
         return NULL;
     }
+    saver->files.per_host = request->per_host;
     saver->holds = (struct holds){.context = saver->context,
                                   .wants_each_commit = request->every_s == 0};
     saver->resumed = saver->stored = (int)found->version;
@@ -568,7 +569,7 @@ static void bring_files_home(struct saver *saver)
         holds_release(&saver->holds);
     if (is_held && request->ask_copies("fetch *", error) && store_sync_draft(&saver->store) == 0 &&
         request->ask_copies("store", error))
-        job_files_bring_home(&saver->files, request->returned);
+        job_files_bring_home(&saver->files, request->returned, request->waived);
 }
 
 static void complete_draft(struct saver *saver)

@@ -33,6 +33,7 @@ static struct {
 } verdict;
 static struct strbuf results; /* word list: the names that have come back */
 static struct map result_keys;
+static struct strbuf waived;   /* word list of hosts: FOLDER_WAIVED */
 static struct strbuf failures; /* the answer to "judge" that had one */
 
 static void note_results(const struct strbuf *answer)
@@ -108,6 +109,9 @@ static bool ask_copies(const char *request, struct strbuf *error)
     const bool is_done = !*shared_files_fault() && !*folder_answer_find(&answer, FOLDER_FAILURE);
     if (is_done && str_equal(request, "store"))
         shared_files_note_checkpoint(&answer);
+    WORDS_EACH(word, &answer)
+        if (*word == FOLDER_WAIVED && !words_have(&waived, word + 1))
+            words_add(&waived, word + 1);
     note_results(&answer);
     strbuf_fini(&answer);
     return is_done;
@@ -137,6 +141,8 @@ void folder_copies_prepare(struct launch *launch)
                     (!passes_on && is_watched && getcwd(here, sizeof(here)));
     launch->checkpoint.ask_uses = ask_uses;
     launch->checkpoint.returned = &results;
+    launch->checkpoint.waived = &waived;
+    launch->checkpoint.per_host = &launch->per_host;
     if (launch->copies_folder)
         launch->checkpoint.ask_copies = ask_copies;
 }
