@@ -7,8 +7,6 @@ WAYS_WITH_FAILURES = "run detached pool"
 SERIES = 'compile "$EVERYDAY/series.c"'
 RESTARTED = [r"pvm: .* by signal 9.*", r"pvm: the job restarts from commit .*",
              r"pvm: \w+ is cut back to commit 1, and the rest is in .*"]
-# Tasks may write files for each other, so PVM also names the result of a task at home.
-REWRITTEN_HERE = [r"pvm: \d\.out has changed here during the run, but tasks in a copy had .*"]
 SKIPPING = """
     #!/bin/sh
     test -e $1.out && exit
@@ -29,7 +27,7 @@ STORIES = [
               test -e $1.out || "$HOME/tool" $1 >$1.out
           """}, [r"printf '#!/bin/sh\nsleep 0.5; echo $1\n' >~/tool; chmod +x ~/tool",
                  "ATTEMPTS=2 each ./job {1..6}"], places="alone beside",
-          warnings=["pvm run: north gets no jobs for 1 min: they fail there .*"]),
+          warnings=["pvm run: north gets no jobs: job . looked for ~/tool, .*"]),
     Story("skip_the_steps_of_a_failed_attempt", "run detached", {"job": """
               #!/bin/sh
               test -e $1.out || { echo half >$1.out; exit 1; }
@@ -52,7 +50,7 @@ STORIES = [
           ["each echo a b >>table", "each echo c d >>table"]),
     Story("append_between_a_kill_and_its_resume", "tasks", {},
           [SERIES, "simulate a table 30", "simulate_until_killed b table 30",
-           "simulate c table 30", "simulate b table 30"],
+           "simulate c table 30", "OPTIONS='--per-host table' simulate b table 30"],
           warnings=[r"pvm: the last pvm in \S+ has not seen the end of its job; .*",
                     r"pvm: warning: (table keeps its|check) bytes 6 to 10 .*"]),
     Story("append_through_a_crash", "tasks", {},
@@ -88,8 +86,7 @@ STORIES = [
                   return settings["factor"] * int(open("rate").read())
               with pool.executor() as ex:
                   print(ex.submit(work, {"factor": 3, "plot": os.path.abspath("a.png")}).result())
-          """}, ["python main.py"], warnings=[r"an argument has the path \S+/a\.png, .*"],
-          quick="pool-copies"),
+          """}, ["python main.py"], quick="pool-copies"),
     Story("settings_in_a_module", "pool", {"setup.py": """
               import threading
               class Meter:

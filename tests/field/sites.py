@@ -48,12 +48,13 @@ def site_software(host):
     to a login, which has a user namespace, root is an account like any other."""
     site = host.home.parent / "apps"
     host.as_root(f"mount --rbind -o X-mount.mkdir /usr {site}")
+    libraries = site.with_name("libraries")  # the user's computer must not see its files
+    host.as_root(f"mount -t tmpfs -o X-mount.mkdir,mode=755 none {libraries}")
     for name in "libm.so.6", "libz.so.1":
-        library = write(site.with_name("libraries") / name, "")
-        host.as_root(f"mount --bind {LIBRARIES}/{name} {library}")
+        host.as_root(f": >{libraries}/{name}; mount --bind {LIBRARIES}/{name} {libraries}/{name}")
     host.write(".pvmprofile", f"""
         export PATH={site}/bin:$PATH
-        export LD_LIBRARY_PATH={library.parent}
+        export LD_LIBRARY_PATH={libraries}
     """)
 
 

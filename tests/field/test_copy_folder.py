@@ -162,7 +162,8 @@ def test_a_team_reads_an_input_and_writes_snapshots(vm):
 
 
 @pytest.mark.full
-def test_a_missing_folder_is_told_once_also_by_a_host_with_this_computers_name(vm, north):
+def test_a_host_with_this_computers_name_gets_a_private_directory(vm, north):
     north.as_root("hostname " + os.uname().nodename)
-    line, = vm.sh("pvm -S north -np 2 true").err.splitlines()
-    assert "north: this directory does not exist" in line
+    assert not vm.sh("pvm -S north -np 2 sh -c 'pwd >place$PVM_INDEX'").err
+    here, there = sorted((vm.read("place0"), vm.read("place1")), key=len)
+    assert here == f"{vm.folder}\n" and "/pvm-work/copies/" in there

@@ -21,13 +21,13 @@ CONTAINER = "bwrap --dev-bind / / --unshare-pid --proc /proc --tmpfs /mnt --dir 
 def hidden(box):
     """node1 has this interpreter only under the returned name. Its python3 is another version."""
     box.write("node1/old/sitecustomize.py", "import sys; sys.version_info = 3, 9, 0")
-    program = box.write("node1/hidden/bin/python", "")
+    program = shutil.copy(REAL, box.write("node1/hidden/bin/python", ""))
     os.symlink(sys.base_prefix + "/lib", "node1/hidden/lib")
     box.write("node1/bin/python3", f'#!/bin/sh\nPYTHONPATH=$PVM_TMP/old exec {program} "$@"', 0o755)
     others = {os.path.realpath(path) for folder in os.get_exec_path()
               for name in ("python3", PYTHON_NAME) if (path := shutil.which(name, path=folder))}
     hiding = "".join(f"mount --bind /dev/null {path}; " for path in {REAL, *others})
-    bare(box, "node1", before=f"mount --bind {REAL} {program}; {hiding}PATH=$PVM_TMP/bin:$PATH")
+    bare(box, "node1", before=f"{hiding}PATH=$PVM_TMP/bin:$PATH")
     return program
 
 

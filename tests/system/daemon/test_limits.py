@@ -117,7 +117,8 @@ def test_with_few_descriptors_it_starts_or_says_why_not(vm):
 
 
 def test_with_little_memory_it_starts_or_says_why_not(vm, unsanitized):
-    for kib in [*range(3072, size(16000, 40000), 1024), 100000]:
+    """With less, the kernel kills an unoptimised pvmd before its first instruction."""
+    for kib in [*range(4096, size(16000, 40000), 1024), 100000]:
         starts(vm, f"ulimit -v {kib}")
     assert starts(vm, "ulimit -v 200000")
 

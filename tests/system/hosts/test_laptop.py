@@ -19,15 +19,15 @@ LIMIT_S = 120
 JOBS = 12
 WALL = """table ip home { chain input { type filter hook input priority 0;
     iifname lo accept; ct state established accept; drop; }; }"""
-JOB = "touch began; until test -e go-on; do sleep 0.25; done; echo {}"
+JOB = "touch ~/began; until test -e ~/go-on; do sleep 0.25; done; echo {}"
 POOL = """
-import os, pathlib, sys, time, pvm
+import pathlib, sys, time, pvm
 def job(number):
-    pathlib.Path("began").touch()
-    while not os.path.exists("go-on"):
+    (pathlib.Path.home() / "began").touch()
+    while not (pathlib.Path.home() / "go-on").exists():
         time.sleep(0.1)
     return number
-with pvm.Executor(len(sys.argv) - 1, hosts=sys.argv[2:]) as pool:
+with pvm.Executor(len(sys.argv) - 1, hosts=sys.argv[2:], per_host=["began", "go-on"]) as pool:
     print(*pool.map(job, range(1, int(sys.argv[1]) + 1), chunksize=1), sep="\\n")
 """
 
@@ -67,7 +67,8 @@ class Client:
     def __init__(self, site, kind, servers):
         self.site, self.errors = site, site.bed.home("laptop") / "errors"
         command = [site.machine.build.pvm, *kind.split(), "-k", "-j1", "-S", ",".join(servers),
-                   "--shell", JOB, ":::", *range(1, JOBS + 1)]
+                   "--per-host", "began", "--per-host", "go-on", "--shell", JOB, ":::",
+                   *range(1, JOBS + 1)]
         if kind == "pool":
             if site.machine.run([sys.executable, "-c", "import pvm, cloudpickle"]).status:
                 pytest.skip("no Python package in this build, or no cloudpickle")

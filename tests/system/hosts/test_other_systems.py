@@ -149,15 +149,16 @@ def test_a_program_runs_among_its_files_however_it_is_started(vm, old, is_shared
 
 @pytest.mark.full
 @pytest.mark.parametrize("run_path", ["'$ORIGIN/../lib'", "$PWD/lib"])
-def test_a_program_with_its_own_library_runs_among_its_files_or_warns(vm, old, run_path):
+def test_a_program_with_its_own_library_runs_among_its_files_or_fails(vm, old, run_path):
     compile_beside(vm)
     link = f"cc bin/beside.c -o bin/beside -luv {OWN} -Wl,-rpath,'$ORIGIN':{run_path}"
     vm.sh(f"mkdir lib && cp bin/a.so lib/libown.so && {link} && pvm add old")
     for option in "", "--copy-folder", "--same-path":
         assert "cache" not in vm.sh(f"{THERE} {option} bin/beside ::: 1", "11111\n").err
     vm.sh(f"cp lib/libown.so . && {THERE} bin/beside ::: 1", "11111\n")  # by a starter
-    vm.sh(f"{THERE} $PWD/bin/beside ::: 1", err="write ./bin/beside")
-    vm.sh(f"{link}:$HOME && mv lib/libown.so ~ && {THERE} bin/beside ::: 1", err="from PVM's cache")
+    vm.sh(f"{THERE} $PWD/bin/beside ::: 1", status=1, err="use a relative path")
+    vm.sh(f"{link}:$HOME && mv lib/libown.so ~ && {THERE} bin/beside ::: 1", status=1,
+          err="beside a program that runs from PVM's cache")
 
 
 @pytest.mark.full

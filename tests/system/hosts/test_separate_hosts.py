@@ -24,10 +24,10 @@ NUMBERS = {"north": 1, "south": 10, "east": 100}
 SERVERS = ["east", "south"]
 SOURCE = pathlib.Path(__file__).resolve().with_name("separate_hosts")
 POOL = """
-import pvm
+import os, pvm
 def read(_):
-    return int(open("number").read())
-with pvm.Executor(3, hosts=["south", "east"]) as pool:
+    return int(open(os.path.expanduser("~/number")).read())
+with pvm.Executor(3, hosts=["south", "east"], per_host="~/number") as pool:
     print(sum(pool.map(read, range(3), chunksize=1)))
 """
 
@@ -72,9 +72,8 @@ class User:
                 return open(os.open(self.fifos[host], os.O_WRONLY | os.O_NONBLOCK), "w")
         return pvmtest.wait_until(look, host + " takes part")
 
-    def result_of(self, *command, in_own_folder=()):
-        """The output of a command whose work reads the number of each host once. Its only
-        messages name the hosts |in_own_folder|."""
+    def result_of(self, *command):
+        """The output of a command whose work reads the number of each host once, in silence."""
         work = self.machine.popen(command)
         with contextlib.ExitStack() as stack:
             writers = {host: stack.enter_context(self.await_reader(host, work)) for host in NUMBERS}
@@ -85,9 +84,7 @@ class User:
                     expect_ordinary(pid)
                 writer.write("%d\n" % NUMBERS[host])
         out, err = work.communicate(timeout=pvmtest.STEP_LIMIT_S)
-        named = r"(?m)^(?:pvm.*?: )?([\w, ]+): \w+ run in the host's own folder.*\n"
-        assert work.returncode == 0 and not re.sub(named, "", err.decode()), (out, err)
-        assert sorted(re.findall(r"\w+", str(re.findall(named, err.decode())))) == [*in_own_folder]
+        assert work.returncode == 0 and not err, (out, err)
         return out.decode()
 
 
@@ -116,7 +113,7 @@ def test_pvm_brings_itself_to_the_hosts_where_c_programs_spawn_or_start_as_a_gro
             assert not added.bed.path(host, path).exists()
     added.sh(f"cc '{SOURCE}.c' -o sum -lgpvm3 $(pkg-config --cflags --libs pvm3)")
     assert added.result_of(sshbed.HOME + "/sum") == "222\n"
-    assert added.result_of("pvm", "-np", 3, "./sum", "together") == "111\n"
+    assert added.result_of("pvm", "-np", 3, "--per-host", "number", "./sum", "together") == "111\n"
 
 
 def test_a_fortran_program_spawns_its_workers_and_exchanges_messages(added):
@@ -160,5 +157,5 @@ def test_the_executor_of_python_takes_its_hosts(build, user):
               sys.executable, "-c"]
     if user.machine.run([*python, "import pvm._core, cloudpickle"]).status:
         pytest.skip("no Python package in this build, or no cloudpickle")
-    assert user.result_of(*python, POOL, in_own_folder=SERVERS) == "111\n"
+    assert user.result_of(*python, POOL) == "111\n"
     user.bed.await_empty(*NUMBERS)

@@ -219,7 +219,8 @@ def replace_member(user, draw, folder, line, files, seed):
         pids = re.findall(r"pid (\d+)", await_team())
         for top in user.tmp / folder, fakessh.own_view(user.tmp, "north", folder):
             for path in [top / name for name in files if draw.random() < 0.6]:
-                if path.is_file() and not path.is_symlink():
+                # The placeholder of --same-path is inaccessible, and Path.is_file() would raise.
+                if os.path.isfile(path) and not path.is_symlink():
                     path.write_bytes(path.read_bytes().replace(b"new %d" % seed, b"mod %d" % seed))
         os.kill(int(draw.choice(sorted(pids))), signal.SIGKILL)
         return re.findall("(<.*>)@", await_team())
@@ -377,9 +378,8 @@ def test_the_libraries_that_env_chooses_are_compared_and_sent(user):
     said = user.run_in("env", "pvm run --no-local 'LD_LIBRARY_PATH=v2 ./sim {}' ::: 1")[2]
     assert "the command sets LD_LIBRARY_PATH" in said
     user.put("env", project("old"), "north")
-    said = user.run_in("env", "PVM_COPY=on pvm -np 2 " + command)[2]
-    assert re.search('north"?: it uses its own .*v2/liba.so', said)
-    assert sorted(user.run_in("env", "pvm -np 2 " + command)[1]) == both
+    for line in "pvm -np 2 ", "PVM_COPY=on pvm -np 2 ":  # a copy hides the old project
+        assert sorted(user.run_in("env", line + command)[1]) == both
 
 
 def test_a_host_that_lacks_the_build_of_ld_preload_is_named(user):

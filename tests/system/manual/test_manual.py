@@ -36,7 +36,7 @@ VALUES = {
     "tracefile": "trace", "value": "1", "vmid": "t", "word": "echo",
     "folder": "out", "hosts": "local", "input": "1", "list": "hosts", "separator": ",",
     "size": "1G", "when": "now", "tasks": "2", "text": "x", "time": "0.01", "sides": "lr",
-    "gateways": "ann@outer,inner", "load": "1000",
+    "gateways": "ann@outer,inner", "load": "1000", "names": "HOME",
 }
 # Where a name means something else, or a form needs more than it shows: (pattern, replacement).
 SPECIAL = [
@@ -62,6 +62,7 @@ SPECIAL = [
     (r"^pvm (-np \S+ )?\{option\}", r"pvm \1-l"),
     (r"^pvm (--?no-?local) ", r"pvm -S local \1 "),
     (r"^pvm (--checkpoint \S+ )?--restart.*", "pvm --checkpoint out --restart -np 1 {program}"),
+    (r"^pvm -- -np 1", "pvm -np 1 --"),
     (r"^pvm --name", "pvm --detach --name"), (r"--input \{file\}", "--input hosts"),
     (r"^pvm --check-.*", "pvm help options"),  # they need a team: teams/test_check_restart.py
     (r"local (partition|account|time|salloc)=", r"local slurm=1 \1="),
@@ -328,7 +329,7 @@ def test_every_option_of_a_host_is_on_the_hostfiles_page():
 
 
 def test_every_variable_is_on_a_page_and_every_variable_of_a_page_exists():
-    source = text_of("src/**/*.[ch] src/**/*.sh classic/aimk")
+    source = text_of("src/**/*.[ch] src/**/*.sh src/ui/console/mpirun/parameters.def classic/aimk")
     used = set(re.findall(r'(?:getenv\("|"(?=PVM))([A-Z_]{3,}[A-Z])["=]', source))
     lines = " ".join(re.findall(r"\bEv (.*)", text_of("*.[1-8]", MANUAL)))
     documented = set(re.findall(r"\b[A-Z][A-Z_]{3,}\b", lines))

@@ -123,7 +123,8 @@ def test_output_has_the_fields_of_the_release(desk, name):
 @pytest.mark.parametrize("kind", TABLES)
 def test_its_table_gets_the_rows_of_further_jobs(desk, kind):
     table = desk.tmp / f"old/table.{kind}"
-    desk.sh(f"cd old; pvm run --resume --log {kind}.log --results {table.name} {JOB} a b c")
+    desk.sh(f"cd old; pvm run --resume --log {kind}.log --results {table.name} {JOB} a b c",
+            status=1, err="1 of the skipped jobs had failed")
     assert table.read_bytes().startswith((STORED / table.name).read_bytes())
     first, _, last = rows_of(table)
     assert list(last) == list(first) and last["Stdout"] == "c\n"

@@ -65,6 +65,8 @@ def test_a_daemon_keeps_its_helpers_and_its_library_when_they_are_replaced(vm, h
     hosts.make("north").at_login("unset LD_LIBRARY_PATH")
     prefix = vm.home / "installed"
     library = copy_libraries(vm, prefix / "lib")
+    (prefix / "lib/pvm3/mpi").mkdir(parents=True)
+    shutil.copy(vm.build.lib / "pvm3/mpi/libpvm-opens.so", prefix / "lib/pvm3/mpi")
     (prefix / "bin").mkdir()
     programs = [pathlib.Path(shutil.copy(vm.build.bin / name, prefix / "bin"))
                 for name in ("pvmd", "pvm-run", "pvm")]

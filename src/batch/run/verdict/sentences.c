@@ -23,7 +23,7 @@ static const char *const patterns[] = {
                            "there too, or run `deactivate` to use that host's Python",
     [FAULT_MISSING_BESIDE_PROGRAM] = "looked for %F beside a program that runs from PVM's cache on "
                                      "%H; install both there, or keep both in your working "
-                                     "directory, or do without it with %P",
+                                     "directory and use a relative path, or do without it with %P",
     [FAULT_LISTING_LACKS] = "listed %F on %H, where it lacks your %D; %S, or let each host use its "
                             "own with %P",
     [FAULT_LISTING_HAS] = "listed %F on %H, where it has %D and yours does not; %U, or let each "
