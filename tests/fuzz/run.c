@@ -190,7 +190,7 @@ static void try_imports(const char *text)
 {
     struct map modules = {0};
     packages_scan_imports(text, &modules);
-    map_fini(&modules);
+    map_free_values(&modules);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -138,6 +138,19 @@ def test_a_result_in_tmp_counts_but_scratch_does_not(vm, north):
         vm.sh(f"{AWAY} -S north 'sort {{}} >{{}}.sorted' ::: {place}/a", "", 1, "a.sorted on north")
 
 
+def test_the_removal_of_a_neighbour_is_reported(vm, north):
+    vm.write("../queue/a", "text\n")
+    vm.sh(f"{AWAY} -S north gzip ::: ../queue/a", "", 1, "removed ../queue/a")
+
+
+def test_python_does_not_miss_a_module_silently(vm, north):
+    vm.write("main.py", "try:\n    from helper import K\nexcept ImportError:\n    K = 0\nprint(K)\n")
+    line = f"{AWAY} -S north --basefile main.py --once python3 main.py"
+    vm.sh(line, "0\n")
+    vm.write("helper.py", "K = 1\n")
+    vm.sh(line, "", 255, "looked for your helper.py")
+
+
 def test_return_may_name_a_file_of_the_last_run(vm, north):
     for text in "first\n", "second\n":
         vm.write("a", text)

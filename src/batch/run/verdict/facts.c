@@ -99,6 +99,8 @@ void fact_write(const struct fact *fact, struct strbuf *evidence)
     put_text(&out, detail, strlen(detail));
     wr_varint(&out, fact->time_us);
     wr_varint(&out, fact->size_bytes);
+    wr_u64(&out, fact->identity.inode);
+    wr_u64(&out, fact->identity.disk);
     if (has_digest(fact->kind)) {
         wr_u64(&out, fact->digest.high);
         wr_u64(&out, fact->digest.low);
@@ -119,6 +121,8 @@ bool fact_read(struct rd *evidence, struct fact *fact)
     fact->detail = take_text(evidence, &length);
     fact->time_us = rd_varint(evidence);
     fact->size_bytes = rd_varint(evidence);
+    fact->identity.inode = rd_u64(evidence);
+    fact->identity.disk = rd_u64(evidence);
     if (has_digest(fact->kind)) {
         fact->digest.high = rd_u64(evidence);
         fact->digest.low = rd_u64(evidence);

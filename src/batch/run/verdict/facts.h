@@ -5,6 +5,7 @@
 #define RUN_VERDICT_FACTS_H
 
 #include "os/digest.h"
+#include "run/verdict/file_identity.h"
 #include "run/verdict/work.h"
 
 struct brief {
@@ -61,6 +62,7 @@ struct fact {
     uint64_t time_us;   /* so long before it was reported */
     uint64_t size_bytes;
     struct digest digest;
+    struct file_identity identity; /* with a size */
 };
 
 void fact_write(const struct fact *fact, struct strbuf *evidence);

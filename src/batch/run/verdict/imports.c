@@ -34,7 +34,7 @@ void imports_note_file(struct imports *imports, const char *name, const char *pa
 const struct loaded_package *imports_take(struct imports *imports)
 {
     MAP_EACH(struct loaded_package, package, &imports->loaded) {
-        if (!package->is_taken && map_get_flags(&imports->modules, path_key(package->module))) {
+        if (!package->is_taken && map_get(&imports->modules, path_key(package->module))) {
             package->is_taken = true;
             return package;
         }
@@ -44,7 +44,7 @@ const struct loaded_package *imports_take(struct imports *imports)
 
 void imports_fini(struct imports *imports)
 {
-    map_fini(&imports->modules);
+    map_free_values(&imports->modules);
     map_fini(&imports->scripts);
     map_free_values(&imports->loaded);
 }

@@ -14,7 +14,7 @@ struct loaded_package {
 
 /* Begins as zeros. */
 struct imports {
-    struct map modules; /* the set of those that her code names */
+    struct map modules; /* the names of those that her code imports */
     struct map scripts; /* the set of the names of the files that were read for that */
     struct map loaded;  /* struct loaded_package */
 };

@@ -30,12 +30,14 @@ struct judge {
     bool knows_sites;
     struct map digests;      /* the stamp of a file -> struct digest */
     struct map environments; /* for ownership_find_environment(), during one call */
+    struct map shared;       /* the set of the directories outside that a host shares with her */
 };
 
 /* A fact, and what this computer has at its path. */
 struct trial {
     struct judge *judge;
     const struct fact *fact;
+    const char *host;
     const char *name; /* below her directory, or nullptr */
     bool exists;
     struct stat status;
@@ -75,6 +77,7 @@ void judge_close(struct judge *judge)
     strbuf_fini(&judge->ignored);
     strbuf_fini(&judge->sites);
     map_free_values(&judge->digests);
+    map_fini(&judge->shared);
     mem_free(judge);
 }
 
@@ -354,9 +357,30 @@ static enum fault judge_package(struct trial *trial)
 
 /* ---- the verdict ---- */
 
+/* On a shared disk, other jobs may change a file between its use and its trial. The host shares a
+ * directory if it has used a file there that is hers, and that has changed here during the run. */
+static bool is_on_shared_disk(const struct trial *trial)
+{
+    const struct fact *fact = trial->fact;
+    struct judge *judge = trial->judge;
+    if (fact->flags & (FACT_IS_INSIDE | FACT_IS_BARE) || fact->kind == FACT_PACKAGE)
+        return false;
+    const size_t length = fact->kind == FACT_LISTING
+                              ? strlen(fact->path)
+                              : (size_t)(program_last_name(fact->path) - 1 - fact->path);
+    const uint64_t key = hash_bytes(path_key(trial->host), fact->path, length);
+    if (trial->exists &&
+        (uint64_t)timespec_ns(trial->status.st_ctim) / NS_PER_US > judge->brief.began_us &&
+        file_identity_matches(fact->identity, file_identity_find(fact->path)))
+        set_add(&judge->shared, key);
+    return map_get_flags(&judge->shared, key) != 0;
+}
+
 static enum fault judge_at_home(struct trial *trial)
 {
     trial->exists = stat(trial->fact->path, &trial->status) == 0;
+    if (is_on_shared_disk(trial))
+        return FAULT_NONE;
     switch (trial->fact->kind) {
     case FACT_READ:
     case FACT_LOOK:
@@ -438,6 +462,7 @@ enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evi
         struct trial trial = {
             .judge = judge,
             .fact = &fact,
+            .host = host,
             .name = path_below(fact.path, judge->brief.directory.text),
             .used_us = fact.flags & FACT_IS_DATED ? fact.time_us : now - MIN_OF(fact.time_us, now)};
         if (!trial.name)

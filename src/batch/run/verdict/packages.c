@@ -28,7 +28,7 @@ static const char *take_module(const char *at, struct map *modules)
     at += strspn(at, BLANKS);
     str_format(name, sizeof(name), "%.*s", (int)strspn(at, LETTERS), at);
     if (*name)
-        set_add(modules, path_key(name));
+        str_copy(entry_make(modules, path_key(name), sizeof(name)), sizeof(name), name);
     return at + strspn(at, LETTERS ".");
 }
 

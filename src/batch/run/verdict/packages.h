@@ -7,8 +7,8 @@
 
 enum { PACKAGE_WORD_BYTES = 128 };
 
-/* Adds the path_key() of each top-level module that |text| imports to the set |modules|. The text
- * may also be a shell's command with Python in it. No I/O. */
+/* Adds the name of each top-level module that |text| imports to |modules|, under its path_key().
+ * The text may also be a shell's command with Python in it. No I/O. */
 void packages_scan_imports(const char *text, struct map *modules);
 /* If |path| lies in a directory of installed packages, writes that |site| and the top-level
  * |module|, and returns true. No I/O. */

@@ -117,6 +117,7 @@ static void add_contents(const struct hearing *hearing, const struct use *use,
                          const struct stat *status, struct fact *fact)
 {
     fact->size_bytes = (uint64_t)status->st_size;
+    fact->identity = file_identity_find(use->here);
     if (fact->kind != FACT_LOOK &&
         (fact->size_bytes <= ALWAYS_READ_BYTES || may_be_hers(hearing, use->there)))
         fact->digest = file_digest(use->here, status);
@@ -201,9 +202,8 @@ static void tell_use(struct hearing *hearing, const struct use *use)
     } else if (flags & OPEN_EXISTED && flags & (OPEN_HAS_READ | OPEN_HAS_LOOKED) &&
                !(flags & (OPEN_ANY_CHANGE | OPEN_WAS_DIRECTORY | OPEN_WAS_SPECIAL)) &&
                (is_private || may_concern_her(hearing, use))) {
-        if (!hearing->witness->brief.keeps_own_packages)
-            imports_note_file(&hearing->witness->imports, use->there, use->here,
-                              flags & OPEN_HAS_EXECUTED);
+        imports_note_file(&hearing->witness->imports, use->there, use->here,
+                          flags & OPEN_HAS_EXECUTED);
         if (!is_private)
             tell_read(hearing, use);
     }
@@ -224,11 +224,14 @@ static void find_base(const struct hearing *hearing, const struct use *use, char
     }
 }
 
+/* A neighbour's new contents come back, but its removal does not. */
 static bool comes_back(const struct hearing *hearing, const struct use *use)
 {
     const struct scene *scene = hearing->around.scene;
+    struct stat status;
     if (use->region == REGION_BESIDE)
-        return scene->returns_neighbours || annex_has(use->here + strlen(hearing->around.top));
+        return (scene->returns_neighbours && lstat(use->here, &status) == 0) ||
+               annex_has(use->here + strlen(hearing->around.top));
     return location_is_among(scene->returned, use->here);
 }
 
@@ -367,6 +370,37 @@ static void hear_changes(struct hearing *hearing, uint32_t since)
     }
 }
 
+static void tell_missing_module(struct hearing *hearing, const struct use *directory,
+                                const char *module, const char *ending)
+{
+    char name[PATH_BYTES], there[PATH_BYTES];
+    struct fact fact = fact_of(hearing, directory, FACT_MISS, OPEN_LAST_SEARCH);
+    const bool is_top = str_equal(directory->name, ".");
+    path_format(name, "%s%s%s%s", is_top ? "" : directory->name, is_top ? "" : "/", module, ending);
+    fact.path = there;
+    if (!file_exists_in(hearing->record->directory, name) &&
+        location_find(&hearing->around, name, false, there) == REGION_INSIDE &&
+        set_add(&hearing->witness->told, path_key(name)))
+        fact_write(&fact, hearing->evidence);
+}
+
+/* Python seeks its modules in a listing, so it misses them without a look-up. */
+static void hear_searches(struct hearing *hearing, uint32_t since)
+{
+    const struct open_record *record = hearing->record;
+    struct use use;
+    for (const struct open_entry *entry = nullptr;
+         (entry = open_record_next_changed(record, entry, since));) {
+        if (!(entry->flags & OPEN_HAS_SEARCHED) || *open_entry_name(record, entry) == '/')
+            continue;
+        describe(hearing, entry, &use);
+        MAP_EACH(char, module, &hearing->witness->imports.modules) {
+            tell_missing_module(hearing, &use, module, ".py");
+            tell_missing_module(hearing, &use, module, "/__init__.py");
+        }
+    }
+}
+
 static bool is_in_search_path(const struct hearing *hearing, const char *environment)
 {
     char list[4 * PATH_BYTES], wanted[PATH_BYTES];
@@ -383,8 +417,6 @@ static void tell_packages(struct hearing *hearing)
     char version[PACKAGE_WORD_BYTES], there[PATH_BYTES], top[PATH_BYTES], detail[PATH_BYTES];
     if (brief->keeps_own_packages || brief->work == WORK_CALLS || profile)
         return;
-    if (hearing->around.scene->command)
-        packages_scan_imports(hearing->around.scene->command, &hearing->witness->imports.modules);
     for (const struct loaded_package *package;
          (package = imports_take(&hearing->witness->imports));) {
         if (per_host_matches(&brief->per_host, package->module) ||
@@ -445,8 +477,12 @@ void witness_testify(struct witness *witness, const struct scene *scene,
     cursor->has_told_gap = gap != OPEN_GAP_NONE;
     const uint32_t since = has_ended ? cursor->at_end : cursor->at_last;
     if (count != since) {
+        if (scene->command)
+            packages_scan_imports(scene->command, &witness->imports.modules);
         hear_uses(&hearing, since);
         tell_packages(&hearing);
+        if (has_ended && scene->kind == SCENE_BARE)
+            hear_searches(&hearing, since);
         if (has_ended)
             hear_changes(&hearing, since);
     }

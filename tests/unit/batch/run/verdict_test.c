@@ -10,6 +10,7 @@
 #include "run/verdict/packages.h"
 #include "run/verdict/witness.h"
 #include "run/watch/watch.h"
+#include "system/clock.h"
 #include "system/file.h"
 #include "tap.h"
 
@@ -27,6 +28,7 @@ struct story {
     const char *message; /* a part of it; nullptr = the verdict is good */
     const char *per_host;
     bool is_bare, is_fatal;
+    bool shares_d; /* bob/d is ann/d, and another job rewrites its k before the trial */
 };
 
 #define NUMPY(home, version)                                                                       \
@@ -93,6 +95,10 @@ static const struct story stories[] = {
      .files = "bob/scratch/",
      .uses = "m~/scratch/1 w~/scratch/1/k"},
     {.what = "a scratch file", .files = "", .uses = "m~/out w~/out/k x~/out/k"},
+    {.what = "results on a shared disk",
+     .files = "ann/d/",
+     .uses = "w~/d/k w~/d/journal",
+     .shares_d = true},
     {.what = "a removal",
      .files = "ann/k bob/k",
      .uses = "x~/k",
@@ -197,6 +203,20 @@ static void set_stage(const struct story *story)
     path_format(words, "ann/project/ bob/ %s", story->files);
     for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(nullptr, " ", &rest))
         make_file(word);
+    CHECK(!story->shares_d || symlink("../ann/d", path_format(words, "%s/bob/d", top)) == 0);
+}
+
+/* The clock of files is coarse. */
+static void play_another_job(void)
+{
+    char path[PATH_BYTES];
+    const uint64_t now_us = clock_wall_us();
+    struct stat status;
+    unlink(path_format(path, "%s/ann/d/journal", top));
+    path_format(path, "%s/ann/d/k", top);
+    do
+        CHECK(truncate(path, 1) == 0 && chmod(path, 0600) == 0 && stat(path, &status) == 0);
+    while ((uint64_t)timespec_ns(status.st_ctim) / NS_PER_US <= now_us);
 }
 
 static void gather(const struct story *story, const struct judge *judge, struct strbuf *evidence)
@@ -245,6 +265,8 @@ static void tell(const struct story *story)
                              .per_host = &per_host,
                              .is_detached = true});
     gather(story, judge, &evidence);
+    if (story->shares_d)
+        play_another_job();
     judge_evidence(judge, "north", text_reader(&evidence), &direct);
 
     struct judge *away = judge_open_away(text_reader(judge_brief(judge)), false);
@@ -272,9 +294,9 @@ static void test_imports(void)
                           &modules);
     bool has_all = modules.count == ARRAY_LEN(imported);
     ARRAY_EACH(name, imported, ARRAY_LEN(imported))
-        has_all &= map_get_flags(&modules, path_key(*name)) != 0;
+        has_all &= map_get(&modules, path_key(*name)) != nullptr;
     OK(has_all, "imports are found in code and in commands");
-    map_fini(&modules);
+    map_free_values(&modules);
 }
 
 int main(void)
