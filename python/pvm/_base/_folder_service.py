@@ -61,8 +61,8 @@ class Options(NamedTuple):
     per_host: tuple[str, ...] = ()
 
     def words(self) -> list[str]:
-        return ["--calls", *["--named-only"] * (not self.is_copy),
-                *["--same-path"] * self.same_path,
+        return ["--calls", *([] if self.is_copy else ["--named-only"]),
+                *(["--same-path"] if self.same_path else []),
                 *(word for path in self.read_only for word in ("--read-only", path)),
                 *(word for pattern in self.per_host for word in ("--per-host", pattern))]
 

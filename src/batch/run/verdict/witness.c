@@ -327,10 +327,12 @@ static void describe(const struct hearing *hearing, const struct open_entry *ent
 static bool is_news(struct hearing *hearing, const struct open_entry *entry)
 {
     const char *name = open_entry_name(hearing->record, entry);
-    const uint64_t numbers[] = {entry->flags, entry->first.size_bytes, entry->first.mtime_ns,
-                                has_missed(entry->flags) && hearing->has_ended};
-    return *name != '/' ||
-           set_add(&hearing->witness->told, hash_bytes(path_key(name), numbers, sizeof(numbers)));
+    if (*name != '/')
+        return true;
+    uint64_t key = hash_number(path_key(name), entry->flags);
+    key = hash_number(hash_number(key, entry->first.size_bytes), entry->first.mtime_ns);
+    key = hash_number(key, has_missed(entry->flags) && hearing->has_ended);
+    return set_add(&hearing->witness->told, key);
 }
 
 static void hear_uses(struct hearing *hearing, uint32_t since)
