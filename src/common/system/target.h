@@ -73,4 +73,13 @@ static inline bool target_has_aes(void)
 #endif
 }
 
+static inline bool target_has_avx2(void)
+{
+#if defined(__x86_64__)
+    return __builtin_cpu_supports("avx2");
+#else
+    return false;
+#endif
+}
+
 #endif

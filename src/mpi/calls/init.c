@@ -4,6 +4,7 @@
 #include "calls/arguments.h"
 #include "calls/commits.h"
 #include "calls/spawn.h"
+#include "datatype/op.h"
 #include "fileio/file.h"
 #include "runtime/attributes.h"
 #include "runtime/collective.h"
@@ -12,6 +13,7 @@
 #include "runtime/message.h"
 #include "runtime/service.h"
 #include "runtime/world.h"
+#include "system/target.h"
 
 #include <pthread.h>
 
@@ -24,6 +26,7 @@ int api_init_thread(int *argc, char ***argv, int required, int *provided)
         return FAIL(MPI_ERR_OTHER, "MPI can be initialised only once");
     if (required < MPI_THREAD_SINGLE || required > MPI_THREAD_MULTIPLE)
         return FAIL(MPI_ERR_ARG, "there is no thread level %d", required);
+    op_use_wide_vectors(target_has_avx2());
     launcher_join(&world);
     processes_open();
     port_open();

@@ -20,6 +20,13 @@ struct op op_predefined[OPS_PREDEFINED] = {
 
 enum { WIDE_COUNT_MIN = 16 };
 
+static bool has_wide_vectors;
+
+void op_use_wide_vectors(bool is_possible)
+{
+    has_wide_vectors = is_possible;
+}
+
 typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t count);
 
 /* The members are packed, since a derived datatype may put an element at any address. */
@@ -43,7 +50,7 @@ typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t cou
     WIDE_LOOP(name##_wide, members, statement)                                                     \
     static void name(const void *restrict in, void *restrict inout, size_t count)                  \
     {                                                                                              \
-        if (count >= WIDE_COUNT_MIN && __builtin_cpu_supports("avx2"))                             \
+        if (count >= WIDE_COUNT_MIN && has_wide_vectors)                                           \
             name##_wide(in, inout, count);                                                         \
         else                                                                                       \
             name##_narrow(in, inout, count);                                                       \

@@ -37,6 +37,8 @@ static inline struct op *op_sum(void)
     return &op_predefined[OP_SUM];
 }
 
+/* Call it with target_has_avx2() of system/target.h, before any other thread reduces. */
+void op_use_wide_vectors(bool is_possible);
 void op_release(struct op *op);
 /* False if a predefined |op| is not defined for the elements of |type|, or if they differ. */
 bool op_accepts(const struct op *op, const struct datatype *type);

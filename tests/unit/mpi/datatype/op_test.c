@@ -4,6 +4,7 @@
 
 #include "datatype/derive.h"
 #include "datatype/numbers.h"
+#include "system/target.h"
 
 #include "tap.h"
 
@@ -86,9 +87,17 @@ static void refusals(void)
     OK(!op_accepts(OP(REPLACE), TYPE(INT)), "MPI_REPLACE is no reduction");
 }
 
+static void wide_vectors(void)
+{
+    op_use_wide_vectors(target_has_avx2());
+    numbers();
+    op_use_wide_vectors(false);
+}
+
 int main(void)
 {
     TEST(numbers);
+    TEST(wide_vectors);
     TEST(locations);
     TEST(derived_datatypes);
     TEST(refusals);
