@@ -7,8 +7,6 @@ import pathlib
 import random
 import sysconfig
 
-from computers import write
-
 SEED = os.environ.get("PVM_TEST_SEED", "0")
 CHANCE = 1 / 3  # of each trait
 CLEANER = pathlib.Path(__file__).with_name("cleaner.py")

@@ -90,6 +90,7 @@ static void exchanges(void)
     MPI_Isendrecv(&rank, 1, MPI_INT, next, 4, &got, 1, MPI_INT, previous, 4, MPI_COMM_WORLD,
                   &requests[0]);
     MPI_Isendrecv_replace(items, LONG, MPI_INT, next, 5, previous, 5, MPI_COMM_WORLD, &requests[1]);
+    /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): it does not know MPI_Isendrecv() */
     MPI_Waitall(2, requests, statuses);
     EXPECT(got == previous && items[LONG - 1] == previous);
 #ifdef PVM_MPI /* MPICH 4.0.2 leaves these statuses empty */
@@ -106,6 +107,7 @@ static void tools(void)
     EXPECT(MPI_T_pvar_get_num(&count) == MPI_SUCCESS && count == 0);
     EXPECT(MPI_T_cvar_get_index("no such variable", &count) == MPI_T_ERR_INVALID_NAME);
     EXPECT(MPI_T_pvar_session_create(&session) == MPI_SUCCESS);
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr): the handle is a number */
     EXPECT(MPI_T_pvar_start(session, MPI_T_PVAR_ALL_HANDLES) == MPI_SUCCESS);
     EXPECT(MPI_T_pvar_session_free(&session) == MPI_SUCCESS && session == MPI_T_PVAR_SESSION_NULL);
     EXPECT(MPI_T_finalize() == MPI_SUCCESS);

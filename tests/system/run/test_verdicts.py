@@ -144,7 +144,8 @@ def test_the_removal_of_a_neighbour_is_reported(vm, north):
 
 
 def test_python_does_not_miss_a_module_silently(vm, north):
-    vm.write("main.py", "try:\n    from helper import K\nexcept ImportError:\n    K = 0\nprint(K)\n")
+    vm.write("main.py",
+             "try:\n    from helper import K\nexcept ImportError:\n    K = 0\nprint(K)\n")
     line = f"{AWAY} -S north --basefile main.py --once python3 main.py"
     vm.sh(line, "0\n")
     vm.write("helper.py", "K = 1\n")

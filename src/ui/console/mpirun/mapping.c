@@ -258,13 +258,21 @@ static bool ranks_by_node(const struct map_policy *policy)
     return policy->mapping == MAP_NODE && policy->per_object == 0;
 }
 
+static void make_room(struct mapping *mapping, uint32_t rank_count)
+{
+    size_t *computers = allocate(rank_count, sizeof(*computers));
+    for (uint32_t rank = 0; rank < mapping->size; rank++)
+        computers[rank] = mapping->computers[rank];
+    mem_free(mapping->computers);
+    mapping->computers = computers;
+}
+
 static void number_ranks(struct mapper *mapper, struct targets *targets, uint32_t count)
 {
     struct mapping *mapping = mapper->mapping;
     const uint32_t end = mapping->size + count;
     const uint32_t at_once = ranks_by_node(mapper->policy) ? 1 : count;
-    mapping->computers = mem_realloc(mapping->computers, end * sizeof(*mapping->computers));
-    need_memory(mapping->computers != NULL);
+    make_room(mapping, end);
     while (mapping->size < end) {
         ARRAY_EACH(target, targets->items, targets->count) {
             for (uint32_t i = 0; i < at_once && target->count > 0; i++, target->count--)
@@ -340,8 +348,7 @@ static void deal_blocks(struct mapper *mapper, struct map_request *request,
         return;
     request->count = (uint32_t)count;
     const uint32_t end = mapping->size + request->count;
-    mapping->computers = mem_realloc(mapping->computers, end * sizeof(*mapping->computers));
-    need_memory(mapping->computers != NULL);
+    make_room(mapping, end);
     uint64_t block_end = mapping->size - mapping->size % turn;
     while (mapping->size < end) {
         ARRAY_EACH(block, blocks->items, blocks->count) {
