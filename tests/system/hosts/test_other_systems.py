@@ -156,8 +156,8 @@ def test_a_program_with_its_own_library_runs_among_its_files_or_fails(vm, old, r
     for option in "", "--copy-folder", "--same-path":
         assert "cache" not in vm.sh(f"{THERE} {option} bin/beside ::: 1", "11111\n").err
     vm.sh(f"cp lib/libown.so . && {THERE} bin/beside ::: 1", "11111\n")  # by a starter
-    vm.sh(f"{THERE} $PWD/bin/beside ::: 1", status=1, err="use a relative path")
-    vm.sh(f"{link}:$HOME && mv lib/libown.so ~ && {THERE} bin/beside ::: 1", status=1,
+    vm.sh(f"{THERE} $PWD/bin/beside ::: 1", status=255, err="use a relative path")
+    vm.sh(f"{link}:$HOME && mv lib/libown.so ~ && {THERE} bin/beside ::: 1", status=255,
           err="beside a program that runs from PVM's cache")
 
 
