@@ -51,7 +51,11 @@ LINES = [
      "; RUN 'tar xf a.tar; cp -r in copy; cp in/f g; : {}' ::: 1 2; cat d/f copy/f g",
      "1\n1\n1\n", 0, QUIET),
     ("echo 0 >n; RUN '[ {} = 1 ] || { " + COUNT + "; }' ::: 1 2; cat n", "2\n", 0, QUIET),
+    ("RUN '[ -d o ] || mkdir o; echo {} >>o/r' ::: 1 2; cat o/r", "1\n2\n", 0, QUIET),
     # Reading and then changing.
+    ("mkdir o; echo 0 >o/r; echo o >.pvmignore"
+     "; RUN '[ -d o ] && rm -r o; mkdir o; echo {} >>o/r' ::: 1; echo $?; cat o/r", "255\n0\n", 0,
+     "without having your version"),
     (f"echo 0 >n; RUN '{COUNT}' ::: 1 1; echo $?; cat n n.job2", "255\n1\n1\n", 0,
      "job 2 on north read and then changed n, which job 1 has changed too; its version is stored "
      "as n.job2. Give each job a file of its own; if the versions may differ, pass --per-host 'n'"),

@@ -137,23 +137,29 @@ static void list_patterns(struct uses *uses)
     uses->has_patterns = true;
 }
 
+static bool has_flags_above(const struct uses *uses, const struct open_entry *entry, uint32_t flags)
+{
+    char name[PATH_BYTES];
+    str_copy(name, sizeof(name), open_entry_name(uses->record, entry));
+    for (char *slash; (slash = strrchr(name, '/'));) {
+        *slash = '\0';
+        const struct open_entry *above = open_record_lookup(uses->record, name);
+        if (above && above->flags & flags)
+            return true;
+    }
+    return false;
+}
+
 /* True if the job would have removed an older file: with a directory above it, or by a wildcard,
  * which the shell passes on if nothing matches. */
 static bool has_cleared_place(struct uses *uses, const struct open_entry *entry)
 {
-    char name[PATH_BYTES];
-    str_copy(name, sizeof(name), open_entry_name(uses->record, entry));
+    const char *name = open_entry_name(uses->record, entry);
     list_patterns(uses);
     WORDS_EACH(pattern, &uses->patterns)
         if (fnmatch(pattern, name, FNM_PATHNAME | FNM_PERIOD | FNM_LEADING_DIR) == 0)
             return true;
-    for (char *slash; (slash = strrchr(name, '/'));) {
-        *slash = '\0';
-        const struct open_entry *above = open_record_lookup(uses->record, name);
-        if (above && above->flags & (OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_REMOVED))
-            return true;
-    }
-    return false;
+    return has_flags_above(uses, entry, OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_REMOVED);
 }
 
 /* ---- sets of uses ---- */
@@ -218,6 +224,8 @@ static unsigned set_of_entry(struct uses *uses, const struct open_entry *entry, 
         set |= set_of_ensured(entry, set);
     if (is_new && entry && has_cleared_place(uses, entry))
         return USE_CHANGES | USE_REPLACES;
+    if (is_new && entry && set & USE_APPENDS && has_flags_above(uses, entry, OPEN_HAS_MISSED))
+        set |= USE_MISSES_DIRECTORY;
     if (is_new && set & USE_CLAIMS && entry)
         set = set_of_claimed(uses, entry, path, status, set);
     if (is_new && set & USE_MISSES && !(set & (USE_APPENDS | USE_CLAIMS | USE_LOCKS)) &&

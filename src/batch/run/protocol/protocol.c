@@ -147,6 +147,7 @@ void file_note_put(struct strbuf *batch, uint64_t job, const struct file_note *n
     if (note->uses) {
         wr_u8(&wr, (uint8_t)note->uses);
         wr_u64(&wr, note->sent_bytes);
+        wr_u8(&wr, (uint8_t)(note->uses >> 8));
     }
     record_put_written(batch, RECORD_FILE_BEGIN, job, &wr);
 }
@@ -169,5 +170,6 @@ bool file_note_read(struct rd body, struct file_note *note)
     note->start_digest = rd_left(&body) > 0 ? digest_read(&body) : (struct digest){0};
     note->uses = rd_left(&body) > 0 ? rd_u8(&body) : 0;
     note->sent_bytes = rd_left(&body) > 0 ? rd_u64(&body) : 0;
+    note->uses |= rd_left(&body) > 0 ? (unsigned)rd_u8(&body) << 8 : 0;
     return rd_ok(&body) && note->role <= FILE_USED && note->name.length > 0;
 }

@@ -252,7 +252,8 @@ enum use_flag {
     USE_MISSES = 16,  /* it has looked for the file in vain before it created it */
     USE_FINDS = 32,   /* it has asked for the file's status before it changed it */
     USE_CLAIMS = 64,  /* it has created the file exclusively */
-    USE_LOCKS = 128
+    USE_LOCKS = 128,
+    USE_MISSES_DIRECTORY = 256 /* it has looked in vain for a directory above the file */
 };
 
 /* As |sent_mtime_ns|: the job had the folder without its files, so this replaces none. */

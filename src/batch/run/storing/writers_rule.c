@@ -97,15 +97,22 @@ static bool conflicts(const struct writers_facts *facts)
     return facts->has_rival && facts->ours != OURS_ABSENT && facts->ours != OURS_EQUAL;
 }
 
+/* A job that had found the directory of an older file might have removed it first. */
+static bool appends_blindly(const struct writers_facts *facts)
+{
+    const struct writer writer = facts->writer;
+    return writer_kind_of(writer) == WRITER_APPENDS &&
+           !(facts->is_gone && has_any(writer, USE_FINDS)) &&
+           !(facts->ours == OURS_OLDER && has_any(writer, USE_MISSES_DIRECTORY));
+}
+
 enum writers_verdict writers_decide(const struct writers_facts *facts)
 {
     const struct writer writer = facts->writer;
-    const enum writer_kind kind = writer_kind_of(writer);
-    if (kind == WRITER_UNKNOWN)
+    if (writer_kind_of(writer) == WRITER_UNKNOWN)
         return WRITERS_USUAL;
-    const bool is_blind = kind == WRITER_APPENDS && !(facts->is_gone && has_any(writer, USE_FINDS));
     if (facts->can_join && only_adds_bytes(writer) &&
-        (is_blind || facts->is_settled || writers_knows_ours(facts)))
+        (appends_blindly(facts) || facts->is_settled || writers_knows_ours(facts)))
         return WRITERS_JOIN;
     return !facts->is_waived && !facts->is_settled && conflicts(facts) ? WRITERS_CONFLICT
                                                                        : WRITERS_USUAL;
