@@ -118,10 +118,10 @@ static void runs_tell_their_causes(void)
         {.count = 1, .host = "south", .status = "exit 2", .last_lines = "unlisted"}};
     const struct run_report sweep = {.id = 1, .failed = 15, .failures = {jobs, ARRAY_LEN(jobs)}};
     const struct run_report well = {.id = 2, .done = 7, .total = 9}, bare = {.id = 3, .failed = 1};
-    const struct surveyed_run runs[] = {{"sweep", &sweep, false, false, false},
-                                        {"well", &well, false, false, false},
-                                        {"gone", &well, true, false, false},
-                                        {"bare", &bare, false, false, false}};
+    const struct surveyed_run runs[] = {{.name = "sweep", .report = &sweep},
+                                        {.name = "well", .report = &well},
+                                        {.name = "gone", .report = &well, .is_lost = true},
+                                        {.name = "bare", .report = &bare}};
     begin();
     SAME_TEXT(found((struct survey){.runs = runs, .run_count = ARRAY_LEN(runs)}),
               "run gone is lost | It was killed or lost with its host. When last seen, 7 of 9 jobs "
