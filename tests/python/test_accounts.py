@@ -46,7 +46,8 @@ def test_workers_their_children_and_scripts(box):
             ex = executor.options(host="node1", retries=0)
             print(*ex.map(owner, ["colorsys", "own", "colleagues"]))
             print(*ex.submit(in_children).result())
-            print("another account owns" in str(ex.submit(owner, "unknown").exception()))
+            said = str(ex.submit(owner, "unknown").exception())
+            print("another account owns" in said or said)
             for script in "task.py", "../group/task.py":
                 print(pvm.recv(*pvm.spawn(script, where="node1")).obj)
     """) == "nobody user colleague\nnobody b'colleague\\n'\nTrue\nnobody\ncolleague\n"
