@@ -191,3 +191,12 @@ def test_a_job_leaves_a_host_on_which_it_would_need_files(vm, south):
     assert plain == "1" and "has used data" in missed and "has written out.txt" in written
     assert anywhere == "{'1100'}" and south.sh("cat out.txt").out == "unrelated"
     assert "copy_folder" not in missed + written
+
+
+def test_a_result_below_a_new_temporary_directory_is_not_lost_silently(vm):
+    done = vm.python(HEAD + """
+    import tempfile
+    with pvm.Executor(1) as ex, tempfile.TemporaryDirectory(dir="/tmp") as top:
+        print(outcome(ex.options(host="south").submit(sh, f"mkdir -p {top}; echo 1 >{top}/part")))
+    """)
+    assert "/part on south, where it stays" in done.out

@@ -293,6 +293,15 @@ static enum fault judge_listing(struct trial *trial)
 
 /* ---- results ---- */
 
+/* For a |directory| in /tmp. Work on this computer may have made a new one for itself, but no host
+ * chooses the name of one that mkdtemp(3) has made here. */
+static bool is_scratch(const struct judge *judge, const char *directory, const struct stat *status)
+{
+    const bool is_private = (status->st_mode & (S_IRWXG | S_IRWXO)) == 0;
+    return status->st_uid != geteuid() || ownership_is_tools(directory) ||
+           (!is_private && file_birth_us(directory, status) > judge->brief.began_us);
+}
+
 /* It has reached her if a disk is shared after all. Others may have appended to it since. */
 static enum fault judge_write(struct trial *trial)
 {
@@ -301,9 +310,7 @@ static enum fault judge_write(struct trial *trial)
     struct stat base;
     if (stat(fact->detail, &base) < 0 || !S_ISDIR(base.st_mode) || access(fact->detail, W_OK) < 0)
         return FAULT_NONE;
-    if (fact->flags & FACT_IS_TEMPORARY &&
-        (file_birth_us(fact->detail, &base) > judge->brief.began_us || base.st_uid != geteuid() ||
-         ownership_is_tools(fact->detail)))
+    if (fact->flags & FACT_IS_TEMPORARY && is_scratch(judge, fact->detail, &base))
         return FAULT_NONE;
     if (base.st_uid == 0 && geteuid() != 0)
         base.st_uid = geteuid(); /* as /data, in which all may write */
