@@ -160,7 +160,8 @@ static void prepare_hosts(struct fleet *fleet, char *hosts)
     const bool is_launcher = hub->origin.sorts_versions;
     const char *apart = is_launcher ? find_apart(fleet, &names) : nullptr;
     const bool is_early = hub->watches_early || hub->origin.has_checkpoints;
-    if ((apart || (is_early && !has_cluster())) && !fleet->has_prepared)
+    const bool wants_copies = hub->judge_plan.work == WORK_TASKS && !hub->address.is_named_only;
+    if ((apart || (is_early && (wants_copies || !has_cluster()))) && !fleet->has_prepared)
         verdicts_watch_all(hub);
     fleet->has_prepared = true;
     if (is_launcher)
