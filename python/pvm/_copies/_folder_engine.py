@@ -30,7 +30,7 @@ from .._pool._map import Map, Piece
 from .._pool._placement import Claim
 from .._worker._origin import Origin
 from ..messages import Message
-from ._copies import Copies, explain_clashes
+from ._copies import CLOCK_STEP_NS, Copies, explain_clashes
 from ._settling import Settling
 
 
@@ -93,6 +93,7 @@ class SyncedCopies(Copies):
         return True
 
     def _move(self) -> None:
+        time.sleep(CLOCK_STEP_NS / 1e9)  # so that no earlier change can pass for a later one
         began_ns = time.time_ns()
         answer = self.move("sync")
         left = pairs(answer, OPEN)
