@@ -21,11 +21,11 @@ def north(hosts):
     return hosts.make("north")
 
 
-def test_a_named_file_is_as_it_is_when_its_job_starts(vm, north):
+def test_a_named_file_is_as_it_is_when_its_job_starts(vm):
     vm.sh("mkdir in case; echo old | tee in/1 in/2 case/gone gone config >/dev/null")
-    vm.write("prepare", f"""
+    vm.write("prepare", """
         #!/bin/sh
-        step() {{ echo $1; until rm {north.home}/done 2>/dev/null; do sleep .02; done; }}
+        step() { echo $1; n=$((n + 1)); until [ $(wc -l <~/printed) = $n ]; do sleep .02; done; }
         step in/1
         echo changed >in/2; step in/2
         mkdir new; echo new >new/f; ln -s new link; step link/f
@@ -33,8 +33,8 @@ def test_a_named_file_is_as_it_is_when_its_job_starts(vm, north):
         rm gone; echo edited >config; step gone
         echo secret >raw; echo raw >.pvmignore; step raw
     """)
-    done = vm.sh(f"./prepare | {RUN} --per-host raw "
-                 "'echo $(cat config {} {}/* 2>/dev/null); : >~/done'")
+    done = vm.sh(f": >~/printed; ./prepare | {RUN} --per-host raw "
+                 "'echo $(cat config {} {}/* 2>/dev/null)' >~/printed; cat ~/printed")
     assert done.out == "old old\nold changed\nold new\nold inside\nedited\nedited\n"
 
 

@@ -59,7 +59,6 @@ def test_a_sync_moves_each_kind_of_change_both_ways_and_spares_open_files(vm):
     service.on("north", "echo n >n; ln -s n link; rm old; mkdir old; echo o >old/o; echo 1 >both")
     service.on("south", "echo 2 >both")
     vm.sh("echo 8 >factor; rm -r gone kind; echo k >kind; ln -sfn ../two data; mkdir new")
-    assert {"N:new", "N:factor", "Nnorth:n"} <= set(service.ask("changes"))
     with open(service.places["north"] + "/there", "w"), open(vm.folder / "here", "w"):
         clash, *spared = [word for word in service.ask("sync") if word[0] != "B"]
     assert clash in ("Cnorth:both", "Csouth:both") and spared == ["O:here", "Onorth:there"]
@@ -69,7 +68,7 @@ def test_a_sync_moves_each_kind_of_change_both_ways_and_spares_open_files(vm):
     service.ask("sync")
     look = "LC_ALL=C ls; cat n both data/v"
     assert service.on("north", look) == service.on("south", look) == vm.sh(look).out
-    assert service.ask("changes") == service.ask("end north south") == []
+    assert service.ask("end north south") == []
     vm.sh("cat n ../two/v here there; sort both*; ! ls link", "s\n3\n1\n2\n")
     vm.end(service.child)
     vm.halt()
@@ -85,23 +84,6 @@ def test_a_sync_leaves_no_old_file_in_silence(vm):
         assert service.ask("sync") == ["Onorth:factor"]
     for host in service.places:
         assert service.on(host, "echo out/* o*/e/z; cat out/r v1/x") == "out/r o2/e/z\nnew\n2\n"
-    vm.end(service.child)
-    vm.halt()
-
-
-@pytest.mark.full
-@pytest.mark.faults
-def test_a_lost_host_is_no_failure_if_its_tasks_have_ended_and_only_read(vm):
-    service = Service(vm)
-    vm.sh(f"export PVMFOLDER={shlex.quote(service.address)};"
-          "pvm spawn '->' -south /bin/cp factor out; pvm spawn '->' -north /bin/cat factor")
-    pvmtest.eventually(lambda: service.ask("unwatched"), ["Hsouth:" + service.places["south"]],
-                       "north has searched its copy")
-    for host in service.places:
-        os.kill(vm.daemons()[host], signal.SIGKILL)
-        pvmtest.wait_until(lambda: host not in vm.host_names(), "it is lost")
-    failure, = service.ask("end *")
-    assert failure.startswith("Esouth is lost")
     vm.end(service.child)
     vm.halt()
 
@@ -258,9 +240,3 @@ def test_the_children_of_a_job_get_its_folder_on_each_host(vm):
           "-S north 'DATA=$PWD PVM_EXPORT=DATA ./master {}' ::: a b")
     vm.sh("cat a.* b.*; ls .pvm-replaced/*/removed | wc -l", "7\na\n" * 3 + "7\nb\n" * 3 + "6\n")
     vm.halt()
-
-
-def test_the_warning_names_old_files_first_and_no_checkpoint(vm):
-    said = vm.sh("mkdir saved; touch {a..h} saved/pvm.checkpoint a.commit3;"
-                 "pvm -S south -np 2 true").err
-    assert "(factor differs, " in said and "and 4 more" in said

@@ -131,7 +131,7 @@ def test_a_job_fails_if_it_has_read_what_another_has_spoiled(vm, north):
 
 def test_data_that_no_copy_would_have_are_refused(vm):
     vm.sh("mkdir -p raw/a; echo raw/ >.pvmignore")
-    for path, words in ("dta", "there are no"), ("..", "`ln -s`"), ("raw/a", ".pvmignore"):
+    for path, words in ("dta", "there are no"), ("..", "name the parts"), ("raw/a", ".pvmignore"):
         vm.sh(f"pvm run --read-only {path} true ::: 1", status=255, err=words)
 
 

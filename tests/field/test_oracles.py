@@ -42,7 +42,7 @@ def test_old_files(vm, change, is_right):
 
 
 def test_the_manual_states_each_accepted_difference():
-    rules = [*tool_cases.ALWAYS, tool_cases.CLEANED, tool_cases.GATED, *test_packages.ACCEPTED,
+    rules = [*tool_cases.ALWAYS, tool_cases.CLEANED, *test_packages.ACCEPTED,
              *(rule for case in tool_cases.CASES for rule in case.accepted + case.beside)]
     for rule in rules:
         assert rule.sentence in " ".join((TESTS.parent / "docs" / rule.page).read_text().split())

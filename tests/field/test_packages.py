@@ -40,7 +40,7 @@ places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """
 CLEANING = f"subprocess.check_call(['{sites.CLEANER}', str(place.submit(os.getpid).result())])"
 ACCEPTED = [judge.Accepted("reference/pvm-python.7.md",
-                           "any part, in an installed module | is not seen; one warning",
+                           "a worker uses the object that its own import has made, and one warning",
                            said="loguru.logger cannot be pickled, so each worker uses its own.*"),
             judge.Accepted("reference/pvm-python.7.md", "numba keeps no cache for a function of "
                            "the script", files="__pycache__/main.*.nb[ci]")]

@@ -13,7 +13,7 @@ import judge
 import pvmtest
 import sites
 from computers import SYSTEM_PATH, VirtualMachine
-from tool_cases import ALWAYS, CASES, CLEANED, GATED
+from tool_cases import ALWAYS, CASES, CLEANED
 
 pytestmark = pytest.mark.seconds(30)
 
@@ -21,7 +21,7 @@ LIMIT_S = 120
 BY_NAME = {case.name: case for case in CASES}
 # A job says that it has come, and waits. So both computers take part, and a cleaner finds a job.
 GATE = 'echo $$ >"$HOME/came"; until test -e "$HOME/go"; do sleep 0.02; done; '
-RUN = "pvm run -k -j1 -S north"
+RUN = "pvm run -k -j1 -S north --per-host=~/{came,go}"
 WAYS = {
     "attached": RUN + " --no-local JOB ::: INPUTS",
     "detached": RUN + """ --no-local --detach --name sweep JOB ::: INPUTS >~/told || cat ~/told
@@ -105,7 +105,7 @@ def compare(vm, hosts, case, way, traits):
     wanted = in_a_loop(vm.build, case.name)
     north = sites.make(hosts, "north", traits)
     has_cleaner = sites.cleaner in traits
-    accepted = ALWAYS + case.accepted + [GATED] + [CLEANED] * has_cleaner
+    accepted = ALWAYS + case.accepted + [CLEANED] * has_cleaner
     accepted += case.beside * (way == "beside")
     got = rounds(vm, case, lambda: under_pvm(vm, north, case, way, has_cleaner))
     for number, pair in enumerate(zip(wanted, got), 1):

@@ -22,18 +22,14 @@ ALWAYS = [
 LEFT = "Venvs and `__pycache__` that a job makes stay on the host"
 PYCACHE = Accepted(MAN, LEFT, files="*__pycache__*")
 VENV = Accepted(MAN, LEFT, said="pvm run: north: job . has made .venv, which stays on that host.*")
-EQUAL = Accepted(MAN, "A returned file that equals yours is stored once.",
-                 said=r"pvm run: job . wrote \S+ on north as it is here already; .*")
 FAILED = [Accepted(RUN, "A job that fails is reported and logged.",
                    said=r"job \d failed on north .*|    .*|.* jobs failed; .*"),
-          Accepted(MAN, "The files of a failed job get their names",
+          Accepted(MAN, "The files of a failed or cancelled job get their names",
                    said=r"pvm run: failed jobs have replaced files of yours, .*")]
-# For a host with a cleaner, and for jobs that wait at the test's gate.
+# For a host with a cleaner.
 CLEANED = Accepted(MAN, "If another cleaner removes old files from it, the jobs of that host are "
                    "repeated in new copies", said="pvm run: north: (a cleaner has removed files .*|"
                    r"lost; \d jobs? (is|are) back in the queue .*)")
-GATED = Accepted(MAN, "Any other path in an argument, such as `~/results`, refers to the host's "
-                 "own disk", said=r"pvm run: north: \$HOME/(came|go) lies .*")
 
 
 class Case(NamedTuple):
@@ -102,7 +98,7 @@ CASES = [
          DNA + "dna 3 800 >1.fa", "*.log", "grep -c 'Real time' *.log"),
     Case("samtools", "samtools", DNA + "for n in 1 2 3; do dna $n 300; done >ref.fa",
          "samtools faidx ref.fa {}:5-40", "s1 s2 s3",
-         DNA + "for n in 3 2 1; do dna $n 200; done >ref.fa; rm ref.fa.fai", accepted=[EQUAL]),
+         DNA + "for n in 3 2 1; do dna $n 200; done >ref.fa; rm ref.fa.fai"),
     Case("bcftools", "bcftools", VCF + "for n in 1 2 3; do vcf $n >$n.vcf; done",
          "bcftools sort -Oz -o {}.gz {} 2>/dev/null && bcftools index -f {}.gz && "
          r"bcftools query -r 1:10-30 -f '%POS\n' {}.gz", "*.vcf", VCF + "vcf 5 >2.vcf"),
@@ -199,8 +195,7 @@ END""", "Rscript fit.R {}", "1 2", "echo 'n <- 9' >settings.R"),
          "sed -i s/2/5/ f.c; cc -shared -fPIC f.c -o libf.so"),
     Case("gfortran", "gfortran", """echo 'module m; integer :: k = 2; end module' >m.f90
              for n in 1 2; do echo "use m; print *, k * $n; end" >p$n.f90; done""",
-         "gfortran m.f90 {} -o {.} && ./{.}", "p?.f90", "sed -i s/2/3/ m.f90",
-         accepted=[EQUAL]),
+         "gfortran m.f90 {} -o {.} && ./{.}", "p?.f90", "sed -i s/2/3/ m.f90"),
     # CMake refuses a cache with another path, hence --fresh: "Results may contain the copy's path."
     Case("cmake", "cmake make cc:gcc", """echo 'int main(void) { return N; }' >sim.c
              printf '%s\\n' 'cmake_minimum_required(VERSION 3.24)' 'project(sim C)' \
