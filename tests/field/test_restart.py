@@ -183,10 +183,9 @@ def test_the_last_commit_is_stored_and_a_finished_run_is_extended(vm, command):
     assert done.out == "from 3\n" + result(steps=7)
     assert done.err.count("can be replaced; run with `pvm --restart") == (command == STORE)
     vm.sh("mv saved/pvm.checkpoint.ended saved/pvm.checkpoint")
-    for length in 4, 6:
-        refused = vm.sh(f"echo {length} 9 | {command} -np 3 ./restarts", status=1)
-        assert f"keeps {length} of PVM_INT as region 4" in refused.err and not refused.out
-    assert vm.sh(f"echo 5 9 | {command} -np 3 ./restarts").out == "from 7\n" + result()
+    for length in 4, 5, 6:
+        vm.sh(f"echo {length} 9 | {command} -np 3 ./restarts", "", 1, "a change of standard input")
+    vm.sh(f"echo 5 9 | {command} --checkpoint-force -np 3 ./restarts", "from 7\n" + result())
 
 
 def test_a_team_without_regions_and_commits_ends_as_an_mpi_program(vm):

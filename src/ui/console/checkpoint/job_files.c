@@ -13,6 +13,7 @@
 #include "console/common/out.h"
 #include "publish/host_table.h"
 #include "run/options/per_host.h"
+#include "run/util/file.h"
 #include "system/clock.h"
 #include "system/descriptors.h"
 #include "system/filesystem.h"
@@ -266,6 +267,14 @@ static void guard_closed_files(const struct review *review)
     }
 }
 
+/* A checkpoint names its build, and a restart keeps the first. */
+static bool is_build(const struct job_files *files, const char *name, const struct stat *status)
+{
+    struct stat program;
+    return stat(files->program, &program) == 0 && program.st_ino == status->st_ino &&
+           program.st_dev == status->st_dev && !is_text_file(name);
+}
+
 static void review_file(void *context, const char *name, const struct stat *status)
 {
     struct review *review = context;
@@ -275,7 +284,8 @@ static void review_file(void *context, const char *name, const struct stat *stat
     const struct written_file *record = has_records && realpath(name, path)
                                             ? find_record(review->files, path)
                                             : NULL;
-    if ((record && is_output(record)) || is_log_of_pvm(name, status)) {
+    if ((record && is_output(record)) || is_log_of_pvm(name, status) ||
+        is_build(review->files, name, status)) {
         inputs_add(inputs, name, status, true);
         inputs_note_output(inputs, name);
         return;
@@ -361,11 +371,14 @@ void job_files_continue_job(void)
     is_continued = true;
 }
 
-bool job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments,
-                    bool is_forced)
+bool job_files_open(struct job_files *files, const struct checkpoint_store *store,
+                    const char *program, char **arguments, bool is_forced)
 {
-    *files = (struct job_files){
-        .store = store, .arguments = arguments, .is_forced = is_forced, .started_ns = UINT64_MAX};
+    *files = (struct job_files){.store = store,
+                                .program = program,
+                                .arguments = arguments,
+                                .is_forced = is_forced,
+                                .started_ns = UINT64_MAX};
     if (!getcwd(files->folder, sizeof(files->folder)))
         *files->folder = '\0';
     str_copy(files->host, sizeof(files->host), host_table_name(pvm_mytid()));

@@ -10,6 +10,7 @@
 
 struct job_files {
     const struct checkpoint_store *store;
+    const char *program;
     char **arguments;
     char folder[PATH_BYTES]; /* of pvm */
     char host[256];          /* likewise */
@@ -33,8 +34,8 @@ struct job_files {
 void job_files_continue_job(void);
 /* Call before the first start, from the checkpoint that |store| has found or from the beginning. It
  * changes no file. Returns false after printing that an input has changed. */
-bool job_files_open(struct job_files *files, const struct checkpoint_store *store, char **arguments,
-                    bool is_forced);
+bool job_files_open(struct job_files *files, const struct checkpoint_store *store,
+                    const char *program, char **arguments, bool is_forced);
 /* Then rolls the outputs back. */
 void job_files_begin(struct job_files *files);
 /* Both before each later start. */

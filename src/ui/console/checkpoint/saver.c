@@ -144,7 +144,8 @@ struct saver *saver_open(const struct checkpoint_request *request, int size)
         saver_free(saver);
         return NULL;
     }
-    if (!job_files_open(&saver->files, &saver->store, request->arguments, request->is_forced)) {
+    if (!job_files_open(&saver->files, &saver->store, request->program, request->arguments,
+                        request->is_forced)) {
         job_files_free(&saver->files);
         saver_free(saver);
         return NULL;
