@@ -23,7 +23,7 @@ enum rejection_kind {
     REJECTS_HOST_IN_PLACE /* those jobs fail instead, because their files cannot be discarded */
 };
 
-/* Whose evidence it is. */
+/* The sender of some evidence. */
 struct suspect {
     uint64_t job;
     uint64_t result_count; /* of the run, when the evidence came */
