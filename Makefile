@@ -22,7 +22,7 @@
 # environment of a command.
 BUILD ?= build
 GUARD = case '$(BUILD)' in ''|*' '*) \
-        echo 'make: BUILD must name one folder, without a blank' >&2; exit 2;; esac
+        echo 'make: BUILD must name one directory, without a blank' >&2; exit 2;; esac
 
 # Root in a container may try everything: our own runs are isolated by their own PVM_TMP.
 # What the user's own virtual machine is called is none of the tests' business.

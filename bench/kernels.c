@@ -465,7 +465,7 @@ void obey(const char *name, int items, int steps)
 int main(int argc, char **argv)
 {
     if (argc != 4 || (ranks = atoi(argv[2])) < 2 || ranks > TEAM_MAX)
-        return fputs("usage: kernels FOLDER TASKS TASKS_OF_A_HOST\n", stderr), 2;
+        return fputs("usage: kernels DIR TASKS TASKS_OF_A_HOST\n", stderr), 2;
     folder = argv[1];
     const int64_t begin_ns = now_ns();
     rank = team_open(argc, argv, ranks, atoi(argv[3]));

@@ -157,7 +157,7 @@ static void idle(void)
 int main(int argc, char **argv)
 {
     if (argc < 2)
-        return fputs("usage: mpi_counts FOLDER\n", stderr), 2;
+        return fputs("usage: mpi_counts DIR\n", stderr), 2;
     const int64_t begin_ns = now_ns();
     MPI_Init(&argc, &argv);
     MPI_Comm_rank(WORLD, &rank);

@@ -96,7 +96,7 @@ def shares(samples: Sequence[str]) -> list[str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="bench/profiles.py", description=__doc__)
-    parser.add_argument("build", type=pathlib.Path, help="the build folder")
+    parser.add_argument("build", type=pathlib.Path, help="the build directory")
     parser.add_argument("kernels", nargs="*", metavar="KERNEL@LAYOUT", help="see bench/kernels.py")
     parser.add_argument("--play", nargs=2, help=argparse.SUPPRESS)
     options = parser.parse_args()

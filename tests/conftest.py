@@ -40,7 +40,7 @@ def pytest_collection_finish():
 def build():
     found = pvmtest.Build()
     if found.missing():
-        pytest.exit(f"{found.folder}: {found.missing()}; PVM_TEST_BUILD names a build folder")
+        pytest.exit(f"{found.folder}: {found.missing()}; PVM_TEST_BUILD names a build directory")
     return found
 
 

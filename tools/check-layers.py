@@ -42,7 +42,7 @@ def problem_of(layer, path, quote, target, allowed, pure, public):
     if target in public:
         return None
     if "/" not in target:
-        return 'write the folder: "%s/%s"' % (layer, target)
+        return 'write the directory: "%s/%s"' % (layer, target)
     other = target.split("/", 1)[0]
     if other not in allowed:
         return "unknown layer in \"%s\"" % target
@@ -74,7 +74,7 @@ def main():
     public = {p.name for p in (ROOT / "include").glob("*.h")} | {"mpi.h"}
     points = Points()
     points.ok(("%s is in no line" % name for name in sorted(set(FOLDERS) - set(allowed))),
-              "every folder of src/ is in tools/layers.txt")
+              "every directory of src/ is in tools/layers.txt")
     for layer in allowed:
         points.ok(check_layer(layer, allowed, pure, public), layer + " uses only what it may")
     return points.done()

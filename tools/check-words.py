@@ -113,7 +113,7 @@ def report(rule: Callable[[str, str], Findings], texts: dict[str, str]) -> Itera
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("paths", nargs="*", type=pathlib.Path,
-                        help="files or folders (default: " + " ".join(FOLDERS) + ")")
+                        help="files or directories (default: " + " ".join(FOLDERS) + ")")
     parser.add_argument("--root", type=pathlib.Path, help="the top of the source tree",
                         default=pathlib.Path(__file__).resolve().parent.parent)
     options = parser.parse_args()
@@ -121,7 +121,7 @@ def main() -> int:
     paths = [path.resolve() for path in options.paths]
     for path in [root / WORDS, *paths]:
         if not path.exists() or not path.is_relative_to(root):
-            parser.error(f"{path}: no such file or folder in {root}")
+            parser.error(f"{path}: no such file or directory in {root}")
     words = Words((root / WORDS).read_text(encoding="utf-8"))
     if not words.retired:
         parser.error(f"{WORDS} retires no word")

@@ -24,7 +24,7 @@ BUILDS_AT_ONCE = 2  # each has a pool of its own; one fills the pauses of the ot
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("build", type=pathlib.Path, help="a build folder")
+    parser.add_argument("build", type=pathlib.Path, help="a build directory")
     parser.add_argument("tests", nargs="*", metavar="SUITE/TEST", help="wildcards are allowed")
     parser.add_argument("--suite", action="append", default=[],
                         help="the tests of this suite or with this tag; may be repeated")

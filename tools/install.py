@@ -32,10 +32,10 @@ OPTIONAL = (("web", "pvmweb", "`pvm web`", "libmicrohttpd-dev"),
 def objection(destination: pathlib.Path) -> str:
     """The reason why nothing can be installed in |destination|, or ""."""
     if (destination / "include").resolve() == SOURCE / "include":
-        return f"installing in {destination} would overwrite the source folder {SOURCE}"
+        return f"installing in {destination} would overwrite the source directory {SOURCE}"
     existing = next(p for p in (destination, *destination.parents) if os.path.exists(p))
     if not existing.is_dir():
-        return f"{existing} is not a folder"
+        return f"{existing} is not a directory"
     if not any(os.access(p, os.W_OK) for p in (existing, destination / "bin")):
         return f"you may not write to {existing}"
     return ""
@@ -147,7 +147,7 @@ def main() -> None:
     if only_agents and reason:
         sys.exit(f"make: {reason}; use sudo")
     if reason:
-        sys.exit(f"make: {reason}; name another folder: make install PREFIX=$HOME/.local")
+        sys.exit(f"make: {reason}; name another directory: make install PREFIX=$HOME/.local")
     print(f"building in {build}", flush=True)
     builder = builder_of(build)
     try:

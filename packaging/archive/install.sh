@@ -8,7 +8,7 @@ DIR/install.sh --uninstall   removes that copy and its links'
 processor=@processor@
 unset CDPATH
 here=$(cd "$(dirname "$0")" && pwd -P)
-links=${HOME:?set it to your home folder}/.local/bin
+links=${HOME:?set it to your home directory}/.local/bin
 list=.installed # the paths that this script has made in DIR, each folder after its contents
 
 die() {
@@ -34,7 +34,7 @@ uninstall() {
     target=$here
     [ -f "$target/$list" ] ||
         die "$here is no installed copy; run ~/.local/share/pvm/install.sh --uninstall, or that" \
-            "of the folder you named"
+            "of the directory you named"
     remove <"$target/$list"
     rm "$target/$list"
     if rmdir "$target" 2>/dev/null; then
@@ -49,7 +49,7 @@ uninstall() {
 # programs keep their files.
 copy() {
     new=$target/.new
-    touch "$target/$list" || die "cannot write to $target; name another folder"
+    touch "$target/$list" || die "cannot write to $target; name another directory"
     trap 'rm -rf "$new"' EXIT
     trap 'exit 1' HUP INT TERM
     rm -rf "$new"
@@ -82,11 +82,11 @@ link_programs() {
 install_in() {
     [ "$(uname -m)" = $processor ] ||
         die "this is for $processor, you have $(uname -m); take the archive for that, or the source"
-    mkdir -p "$1" || die "cannot make $1; name another folder"
+    mkdir -p "$1" || die "cannot make $1; name another directory"
     target=$(cd "$1" && pwd -P)
-    case $target in "$here"/*) die "$target is inside the archive; name another folder" ;; esac
+    case $target in "$here"/*) die "$target is inside the archive; name another directory" ;; esac
     [ -f "$target/$list" ] || [ -z "$(ls -A "$target")" ] ||
-        die "$target holds other files; name a new or empty folder"
+        die "$target holds other files; name a new or empty directory"
     [ "$target" = "$here" ] || copy
     link_programs
     printf 'installed in %s\n' "$target"

@@ -536,7 +536,7 @@ class Executor(Submitter):
         writing."""
         if not (self._loop.copies and self._loop.copies.options.is_copy):
             remedy = _JOBS_FOLDER_REMEDY if self._is_job else "pass copy_folder=True"
-            raise errors.BadParam(f"this executor has made no copies of the folder; {remedy}",
+            raise errors.BadParam(f"this executor has made no copies of the directory; {remedy}",
                                   "sync_folder")
         self._loop.check_open()
         self._loop.copies.sync(self._unread_maps)

@@ -149,7 +149,7 @@ class _Shared(Executor):
         if cls._latest is None or cls._latest.is_outdated() or cls._latest._settings != settings:
             if start[0] and cls._latest and cls._latest._settings == settings:
                 _logs.warn(_loop.explain_new_workers(
-                    "a failure, or a change of the folder or the environment"))
+                    "a failure, or a change of the directory or the environment"))
             cls._latest = cls(settings, variables, start, ship)
         return cls._latest
 

@@ -142,7 +142,8 @@ class Team(groups.Membership):
         with _core.calls["stored"](self.name) as stored:
             if stored[:len(MARK)] != MARK:
                 raise errors.Error(f"team {self.name!r}: its checkpoint was not made by pvm.team; "
-                                   "give --checkpoint another folder", "recover", lib.PvmMismatch)
+                                   "give --checkpoint another directory", "recover",
+                                   lib.PvmMismatch)
             count, = struct.unpack_from("<Q", stored, len(MARK))
             parts, start = [], len(MARK) + 8 + 8 * count
             for length in struct.unpack_from(f"<{count}Q", stored, len(MARK) + 8):

@@ -124,7 +124,7 @@ class HostRunner(Runner):
             self.channel.tell(p.HALF_IMPORTED)
         if isinstance(error, (OSError, ImportError)) and LACKS_LIBRARY in str(error):
             error.add_note(f"install that library on {os.uname().nodename}; with copy_folder=True, "
-                           "PVM sends the libraries that a .so file of your folder needs")
+                           "PVM sends the libraries that a .so file of your directory needs")
         if withheld := _origin.withheld_names():
             error.add_note(f"PVM has not sent the secrets {', '.join(withheld)} to "
                            f"{os.uname().nodename}; if the call needs one, name it in env=")

@@ -138,7 +138,7 @@ def ours(folder):
                 setting("PVMD", build.pvmd), folder)
     for path in side.lib / "libpvm3.so.3", side.pvmd:
         if not path.exists():
-            raise Failure(f"not built: {path}; PVM_TEST_BUILD names a build folder")
+            raise Failure(f"not built: {path}; PVM_TEST_BUILD names a build directory")
     return side
 
 

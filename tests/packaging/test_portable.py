@@ -198,7 +198,7 @@ def test_installer_refuses_another_processor_and_a_folder_in_use_before_it_copie
 def test_full_disk_is_named_and_no_half_copy_stays(tree):
     said = sh("unshare -m sh -ec 'mount --mkdir -t tmpfs -o size=1m small small; "
               f"{tree}/install.sh small || find small -type f -size +0'")
-    assert said.endswith("/small; make room, or name another folder\n")
+    assert said.endswith("/small; make room, or name another directory\n")
 
 
 def test_update_replaces_a_running_daemons_files_and_removal_leaves_the_users_own(tree, home):

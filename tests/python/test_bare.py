@@ -102,11 +102,11 @@ UNFIT = dict(zip("version none processor full inodes noexec".split(), [
      "node1 has neither .* nor a python3; give ship=True"),
     ("export PYTHONPATH=$PVM_TMP/odd", "node1 is a Linux m68k .*; install the Python package"),
     ("mount -t tmpfs -o size=100k none $HOME; " + NO_OTHER_PLACE,
-     "node1 has no folder .*it has no room for .* MB.*agent: Not a directory"),
+     "node1 has no directory .*it has no room for .* MB.*agent: Not a directory"),
     ("mount -t tmpfs -o nr_inodes=20 none $HOME; " + NO_OTHER_PLACE,
-     "node1 has no folder .*/.cache/pvm: No space left"),
+     "node1 has no directory .*/.cache/pvm: No space left"),
     ("mount -t tmpfs -o noexec none $HOME; " + NO_OTHER_PLACE,
-     "node1 has no folder .*programs may not run there")]))
+     "node1 has no directory .*programs may not run there")]))
 
 
 @only_in_full

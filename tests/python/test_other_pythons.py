@@ -79,7 +79,7 @@ def test_its_command_enters_a_container(box, hidden):
     hiding = f"{CONTAINER} --tmpfs $PVM_TMP/pvm-{os.getuid()}"
     with pytest.raises(pvm.Error, match="hides its daemon") as refusal:
         on_node(f"node1 python='{hiding} {hidden}'")
-    folder = re.search(r"bind the folder (\S+)", str(refusal.value))[1]
+    folder = re.search(r"bind the directory (\S+)", str(refusal.value))[1]
     make_venv(box)
     box.write("task.py", "import os, pvm; pvm.parent().send(os.listdir('/mnt'))")
     ship(box, f"""

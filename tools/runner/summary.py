@@ -67,7 +67,7 @@ def tell_counts(results: list[Result], logs: pathlib.Path, seconds: float) -> No
     for (title, reason), count in sorted(skipped.items()):
         print(f"skipped: {title}: {reason}" + (f" ({count} points)" if count > 1 else ""))
     if count := sum(r.lacked_account for r in results):
-        print(f"{count} tests ran as root, because no other user can read source and build folder")
+        print(f"{count} tests ran as root, because no other user can read the source and the build")
     failed = [r.test.title for r in results if r.failed]
     if failed:
         print("failed: " + ", ".join(failed))

@@ -74,8 +74,8 @@ def may_have_foreign(folder: str) -> bool:
 
 
 def explain(path: str) -> str:
-    return (f"on {os.uname().nodename} another account owns {path}, or a folder above it, so the "
-            "file does not run; move your code to a folder of your own")
+    return (f"on {os.uname().nodename} another account owns {path}, or a directory above it, so "
+            "the file does not run; move your code to a directory of your own")
 
 
 class _OwnFiles(machinery.FileFinder):

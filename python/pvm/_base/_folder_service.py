@@ -26,7 +26,7 @@ Files = list[tuple[str, str]]  # host and name; the user's own folder has the ho
 
 _ENDED = ("the process that moves the files of the copies has ended; `pvm clean --dry-run` lists "
           "the copies that are left")
-_TOO_OLD = "the running daemon is too old for a copy of the folder; end it by `pvm halt`"
+_TOO_OLD = "the running daemon is too old for a copy of the directory; end it by `pvm halt`"
 
 _services: list["Service"] = []
 untold: dict[object, str] = {}  # the failures at the ends of users, until shutdown() raises them

@@ -134,7 +134,7 @@ def choose(candidates: list[Place], size: int, full: Mapping[str, str] = {}) -> 
         if not (refusal := full.get(place.path) or place.refusal(size)):
             return place.path + "/python"
         refusals.append(f"{place.path}: {refusal}")
-    raise Unfit(f"has no folder for Python's files ({'; '.join(refusals)}); repair one, or name "
+    raise Unfit(f"has no directory for Python's files ({'; '.join(refusals)}); repair one, or name "
                 "another by XDG_CACHE_HOME there")
 
 
@@ -259,7 +259,7 @@ def _whole_or_empty(place: Place, name: str) -> str:
     except OSError:
         _remove_folder(folder := f"{place.path}/python/{name}")
         if os.path.lexists(folder):
-            raise Unfit(f"has a folder {folder} that is not yours alone; remove it") from None
+            raise Unfit(f"has a directory {folder} that is not yours alone; remove it") from None
     return folder if _is_whole(folder) else ""
 
 

@@ -485,7 +485,7 @@ def _enrol() -> str:
     try:
         lib.mytid()
     except errors.NoDaemon:
-        raise _cache.Unfit("has a python= that hides its daemon; bind the folder "
+        raise _cache.Unfit("has a python= that hides its daemon; bind the directory "
                            f"{os.getenv('PVMSOCK', '').rsplit('/', 3)[0]} into the container"
                            ) from None
     return ""

@@ -25,6 +25,6 @@ def extension(processor: str) -> str:
     path = f"{prefix}/lib/pvm3/agent/lib-{processor}/python-{_launch.VERSION}.so"
     if prefix and os.path.isfile(path):
         return path
-    build = f"run `make agents PREFIX={shlex.quote(prefix)}` in PVM's source folder, or "
+    build = f"run `make agents PREFIX={shlex.quote(prefix)}` in PVM's source directory, or "
     raise errors.BadParam(f"this package has no extension for {processor}; "
                           f"{build if prefix else ''}install the Python package pvm there")

@@ -238,7 +238,7 @@ class MailboxStore(Store):
                                        flags | lib.PvmMboxDirectIndex(self._next[kind]))
             cause = _explain_full(self.job)
         raise errors.NoMemory(f"job {self.job!r} does not fit the mailboxes, {cause} give store=, "
-                              "a folder that all hosts see", "putinfo")
+                              "a directory that all hosts see", "putinfo")
 
     def remove(self) -> None:
         indices = {box.mi_name: box.mi_indices for box in lib.getmboxinfo(self.job)}

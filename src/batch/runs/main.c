@@ -154,7 +154,7 @@ static int start_run(char **argv, struct options *options, struct strbuf *error)
                          "--once runs a program once");
     else if (options->launch && descriptor_is_input_meant())
         text_fail(error, "a detached program does not get standard input; put the input into a "
-                         "file of this folder, and write `--input FILE` before the program");
+                         "file of this directory, and write `--input FILE` before the program");
     else if (options->is_once && descriptor_is_input_meant())
         text_fail(error, "the job of --once does not get standard input; " ONCE_REMEDY);
     else if (geteuid() == 0 && !settings_is_on(SETTING_PVM_ALLOW_ROOT) && !options->is_dry)

@@ -15,7 +15,7 @@
 /* Follows the name of a program that belongs among the user's files, but cannot run in place. */
 #define LOADER_MOVED_WARNING                                                                       \
     " needs your libraries, so it runs from PVM's cache; if it looks for files beside itself, "    \
-    "also plugins, name them from the working folder instead"
+    "also plugins, name them from the working directory instead"
 
 /* Of several complaints, the one that is later in this list counts. */
 enum loader_verdict {

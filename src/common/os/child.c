@@ -623,7 +623,7 @@ static void starting_work(struct errand *errand)
         starting->result = CHILD_NO_FILE;
         str_copy(
             starting->error, sizeof(starting->error),
-            "it lacks the task's folder: --copy-folder serves only the hosts that are there at "
+            "it lacks the task's directory: --copy-folder serves only the hosts that are there at "
             "the start, so name them all with -H or -S");
         return;
     }

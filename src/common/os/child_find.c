@@ -27,11 +27,11 @@ static void explain_missing(const char *file, const char *search, char error[CHI
     if (!strchr(file, '/'))
         str_format(error, CHILD_ERROR_BYTES,
                    "no program \"%s\" in %s; put it there, give its full path or \"./%s\", or name "
-                   "its folder with ep= in the hostfile",
+                   "its directory with ep= in the hostfile",
                    file, search, file);
     else if (access(file, F_OK) != 0 && errno == EACCES)
         str_format(error, CHILD_ERROR_BYTES,
-                   "no permission to reach %s; check the permissions of its folders", file);
+                   "no permission to reach %s; check the permissions of its directories", file);
     else if (file[0] != '/' && getcwd(directory, sizeof(directory)))
         str_format(error, CHILD_ERROR_BYTES,
                    "no program \"%s\" in %s, the working directory of the daemon; give its full "

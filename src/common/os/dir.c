@@ -163,7 +163,7 @@ static bool process_lives(long pid)
 static void explain_tmp(const struct host_dir *dir, char *error)
 {
     str_format(error, DIR_ERROR_BYTES, "its files cannot be made in %s (PVM_TMP): %s; %s that "
-               "folder, or set PVM_TMP on that host to one that you can write", dir->tmp_path,
+               "directory, or set PVM_TMP on that host to one that you can write", dir->tmp_path,
                strerror(errno), errno == ENOENT ? "create" : "repair");
 }
 

@@ -387,7 +387,7 @@ void starter_use_agent(const char *socket)
 }
 
 #define WHICH_PVMD                                                                                 \
-    "install this PVM there in the same folder as here, or write dx=PATH behind the host's "       \
+    "install this PVM there in the same directory as here, or write dx=PATH behind the host's "    \
     "name; if PVM_DPATH is set, correct it or remove its line from your shell's start-up file)"
 #define SHARE                                                                                      \
     "set ControlMaster, ControlPath and ControlPersist in ~/.ssh/config, and log in there once)"

@@ -53,7 +53,8 @@ static int fail_because(struct account_client *client, const char *why, const ch
 
 static int fail_by_errno(struct account_client *client)
 {
-    return fail_because(client, strerror(errno), "check that folder and its disk, or set PVM_TMP");
+    return fail_because(client, strerror(errno),
+                        "check that directory and its disk, or set PVM_TMP");
 }
 
 /* ---- other workers ---- */
@@ -261,7 +262,7 @@ static int change_account(struct account_client *client, struct file *file, stru
     const uint64_t id = client->own.id;
     if (!read_account(file, account))
         return fail_because(client, "it is damaged, or from another release",
-                            "let the other runs end, and remove that folder");
+                            "let the other runs end, and remove that directory");
     struct bidder *bidder = account_find(account, id);
     if (!bidder && client->is_entered)
         return fail_because(client, "it was removed", "start the run again");
@@ -382,7 +383,7 @@ static int make_private(struct account_client *client)
     if ((mkdir(client->folder, 0700) < 0 && errno != EEXIST) || lstat(client->folder, &status) < 0)
         return fail_by_errno(client);
     if (!S_ISDIR(status.st_mode) || status.st_uid != geteuid() || status.st_mode & 077)
-        return fail_because(client, "it is not a private folder of this user",
+        return fail_because(client, "it is not a private directory of this user",
                             "remove it, or set PVM_TMP");
     return 0;
 }

@@ -294,8 +294,8 @@ const char *slurm_advice(const char *message)
          "after `pvm halt`"},
         {{"not found"}, "; add Slurm's commands to PATH after `pvm halt`"},
         {{"execve()"},
-         "; the nodes must share that folder with the login host. PVM puts itself elsewhere if "
-         "~/.cache has no room: make room there, or set XDG_CACHE_HOME to a shared folder"},
+         "; the nodes must share that directory with the login host. PVM puts itself elsewhere if "
+         "~/.cache has no room: make room there, or set XDG_CACHE_HOME to a shared directory"},
     };
     if (slurm_lacks_processes(message))
         return "; your process limit on the login host is reached (`ulimit -u`, or the site's "

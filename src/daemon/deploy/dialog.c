@@ -147,7 +147,7 @@ static void explain_absence(const struct dialog *dialog, const char *processor,
     const bool has_none = of_linux && (*problem || dialog->bundles->count == 0);
     if (!has_none && processor_of_kind(processor) && *dialog->bundles->agents_command) {
         strbuf_addf(words, "%s has the processor %s, for which this installation has no daemon; "
-                           "run `%s` in PVM's source folder, or install pvm in ~/.local there",
+                           "run `%s` in PVM's source directory, or install pvm in ~/.local there",
                     dialog->host, processor, dialog->bundles->agents_command);
         return;
     }
@@ -222,8 +222,8 @@ static void explain_copy(const struct dialog *dialog, const char *how, struct st
     const size_t bytes = bundle_bytes(dialog->bundle);
     const size_t needed_mb = (bundle_disk_bytes(dialog->bundle) + MEGABYTE - 1) / MEGABYTE;
     if (dialog->refusal_count == CACHES)
-        strbuf_addf(words, "%s has no folder for pvmd (%s); it needs %zu MB, so make room in one "
-                           "or repair it, " INSTALL, dialog->host, dialog->refusals, needed_mb);
+        strbuf_addf(words, "%s has no directory for pvmd (%s); it needs %zu MB, so make room in "
+                           "one or repair it, " INSTALL, dialog->host, dialog->refusals, needed_mb);
     else if (*dialog->run_error)
         explain_unfit(dialog, words);
     else if (dialog->wants_libc)

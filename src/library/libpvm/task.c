@@ -520,7 +520,7 @@ static int connect_daemon(void)
     if (find.count == 0 && find.is_absent)
         return explain_absence(find.error);
     if (find.count == 0)
-        return explain(PvmSysErr, "%s; fix that, or set PVM_TMP to another folder", find.error);
+        return explain(PvmSysErr, "%s; fix that, or set PVM_TMP to another directory", find.error);
     for (size_t i = 0; i < find.count; i++) {
         struct xport *xport = xport_connect(find.paths[i]);
         if (!xport) {

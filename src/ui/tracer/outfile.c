@@ -32,7 +32,7 @@ static const char *remedy_for(int failure)
 {
     switch (failure) {
     case ENOENT:
-        return "make its folder first";
+        return "make its directory first";
     case EEXIST:
         return "remove it, or name another file";
     case ENOSPC:

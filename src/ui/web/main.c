@@ -272,7 +272,7 @@ static int listen_unix(void)
     if (!model.tid) {
         str_format(own_folder, sizeof(own_folder), "%s/pvm-web.XXXXXX", tmp ? tmp : "/tmp");
         if (!mkdtemp(own_folder)) {
-            fprintf(stderr, "pvm web: %s: %s; set PVM_TMP to another folder\n", own_folder,
+            fprintf(stderr, "pvm web: %s: %s; set PVM_TMP to another directory\n", own_folder,
                     strerror(errno));
             exit(1);
         }

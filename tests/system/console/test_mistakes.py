@@ -50,7 +50,7 @@ WITH_MACHINE = [
     # programs that are not found, or do not run
     ('pvm spawn worker', 1, r'no program "worker" in \S+/pvm3/bin/', 'put it there.*ep='),
     ('pvm spawn --host=$FAR /opt/none', 1, 'host "$FAR": no program /opt/none', 'copy the program'),
-    ('pvm spawn script', 1, 'neither the current folder', r'write \./script'),
+    ('pvm spawn script', 1, 'neither the current directory', r'write \./script'),
     ('pvm spawn sleep 1', 1, 'nor PATH', r'write /\S+/sleep'),
     ('pvm spawn "/bin/echo hi"', 1, 'is one word', 'without quotes'),
     ('pvm spawn ./notes', 1, 'notes is not executable', r'chmod \+x'),
@@ -77,7 +77,7 @@ WITH_MACHINE = [
     ('pvm spawn --output=/dev/full ./script', 1, 'No space left', 'make room'),
     ('pvm spawn --follow ./script >/dev/full', 1, 'output could not be written', 'make room'),
     ('pvm trace --out /dev/full ./script', 1, 'No space left', 'make room'),
-    ('pvm spawn --output=logs/1 ./script', 1, 'logs/1: No such file', 'make its folder'),
+    ('pvm spawn --output=logs/1 ./script', 1, 'logs/1: No such file', 'make its directory'),
     ('pvm spawn --output=folder ./script', 1, 'Is a directory', 'name a file that you may write'),
     ('pvm trace --out ./script /bin/true', 1, 'script is a program', 'name another file'),
     ('pvm trace --out run.json', 1, 'which program', 'trace --out FILE PROGRAM'),

@@ -110,7 +110,7 @@ def judge(site, case, before, wanted, got):
         rules.check_strangers(trial)
         return rules.judge_whole_run(trial)
     if case.hazard == "full host":
-        trial.expect(f"{TMPFS_HOST} gets no copy of this folder: {rules.NO_ROOM}",
+        trial.expect(f"{TMPFS_HOST} gets no copy of this directory: {rules.NO_ROOM}",
                      "a failure with another message")
         if trial.places or got.tree != before:
             raise Wrong("a start that is refused has done something")

@@ -133,7 +133,7 @@ def test_a_host_without_the_room_says_so_before_any_file_comes(user, way):
     os.truncate(user.data, 201 << 20)
     user.machine.start()
     user.machine.add("south")
-    assert "it needs 201.0 MiB for this folder" in user.sh(f"! ({way})").err
+    assert "it needs 201.0 MiB for this directory" in user.sh(f"! ({way})").err
     assert user.link_bytes() < 2 * MB
     user.make_data(2)
     user.cost_of(way)

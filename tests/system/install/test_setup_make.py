@@ -111,9 +111,9 @@ def install(vm, *arguments, status=0, **variables):
 
 
 @pytest.mark.parametrize("prefix, staging, reason", [
-    ("~/project", "", "source folder"), (".", "", "source folder"), ("", "", "is empty"),
-    ("~/link/", "", "source folder"), ("/project", "~", "source folder"),
-    ("meson.build/x", "", "not a folder")])
+    ("~/project", "", "source directory"), (".", "", "source directory"), ("", "", "is empty"),
+    ("~/link/", "", "source directory"), ("/project", "~", "source directory"),
+    ("meson.build/x", "", "not a directory")])
 def test_a_bad_prefix_is_refused(vm, prefix, staging, reason):
     (vm.home / "link").symlink_to(vm.folder)
     assert reason in install(vm, "build", status=1, PREFIX=prefix, DESTDIR=staging)

@@ -206,7 +206,7 @@ def test_the_inventory_knows_what_the_copy_has_lacked_before(ada, is_removed):
     if is_removed:
         next(ada.tmp.glob("ada/**/inventory")).unlink()
     done = ada.sh("work", "echo edited >data; touch /tmp/go; pvm runs s resume")
-    assert ("start now, the copy of this folder lacks a.out" in done.err) == is_removed
+    assert ("start now, the copy of this directory lacks a.out" in done.err) == is_removed
 
 
 @pytest.mark.full

@@ -52,7 +52,7 @@ LINES = [
     (">d; RUN --wd {} echo ::: d e", "e\n", 1, "cannot make or enter d"),
     ("mkdir d; cp /bin/echo d/e; RUN --wd {} ./e x{} ::: d n d", "xd\nxd\n", 1, "cannot start"),
     ("RUN --wd . -- pwd ::: -P | grep -cx $PWD", "1\n", 0, ""),
-    (">f; RUN --wd ... ::: 'ls; >g' ls; ls", "f\n", 0, "wrote g in its temporary folder"),
+    (">f; RUN --wd ... ::: 'ls; >g' ls; ls", "f\n", 0, "wrote g in its temporary directory"),
     ("mkdir -p d/e; echo a >d/e/f; ln -s e d/l; echo b >1.x; echo c >2.x;"
      "RUN --wd ... --bf d --bf '*.x' cat ::: d/l/f 2.x", "a\nc\n", 0, ""),
     ("RUN --bf '*.x' echo ::: 1", "", 255, "cannot send *.x: No such file"),

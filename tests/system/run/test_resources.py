@@ -62,7 +62,7 @@ def test_a_job_that_fits_no_host_is_refused_with_the_numbers_and_so_is_a_bad_opt
             err="would wait for itself")
     desk.sh("mkdir -p open/pvm-$(id -u); chmod 700 open/*; PVM_TMP=$PWD/open pvm run --cpus 1 true "
             "::: 1; chmod 755 open/*/.account*; PVM_TMP=$PWD/open pvm run --cpus 1 true ::: 1",
-            status=255, err="not a private folder")
+            status=255, err="not a private directory")
 
 
 def test_a_job_gets_its_kind_of_gpu_or_the_run_is_refused_with_what_there_is(desk):

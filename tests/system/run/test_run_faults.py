@@ -257,7 +257,7 @@ def test_files_travel_to_hosts_by_ssh_and_the_own_daemon_may_be_lost(desk):
         assert re.search(r"south(, east)? gets? no jobs: there is no program \./absent; "
                          "install it there, or send it", said), said
         desk.sh("cd ~/in; PVM_COPY=0 pvm run --no-local echo ::: 1", "", 255,
-                "there is no folder %s/in" % sshbed.HOME)
+                "there is no directory %s/in" % sshbed.HOME)
         desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "1\n", 0, "")
         desk.sh("A=1 B=2 pvm run --no-local --no-env --env A sh -c ::: 'echo $A$B'", "1\n")
         desk.sh("cd; pvm run --no-local --copy --basefile rule --transfer --return out/{/} "

@@ -177,7 +177,7 @@ def expect_refusal(vm, content, line, status, words):
     (f"{STORE} -np 3 --checkpoint-force ./seats", 1, "by 2 tasks of seats"),
     (f"{STORE} -np 2 built/seats", 1, "another program or build"),
     (f"{STORE} ./seats", 1, "write `-np N`"),
-    ("pvm --checkpoint -np 2 ./seats", 1, "folder for checkpoints is missing"),
+    ("pvm --checkpoint -np 2 ./seats", 1, "directory for checkpoints is missing"),
     ("pvm --checkpoint-every 9 -np 2 ./seats", 1, "`--checkpoint DIR`"),
     (f"{STORE} --checkpoint-every soon -np 2 ./seats", 1, "such as 90"),
     ("pvm --checkpoint seats/x -np 2 ./seats", 1, "cannot write seats/x"),

@@ -44,7 +44,7 @@ static void tell_little_room(struct pacing *pacing, const struct site *site)
         return;
     pacing->told_disk = site->disk;
     path_format(text,
-                "it has little room for copies of this folder, so it runs only %u job%s at a "
+                "it has little room for copies of this directory, so it runs only %u job%s at a "
                 "time%s; name large inputs by --read-only, list other files in .pvmignore, or set "
                 "%s in ~/.pvmprofile there",
                 (unsigned)room, room == 1 ? "" : "s",

@@ -390,7 +390,8 @@ int entry_main(char **argv)
         prepare_task(&entry, argv + 1);
     if (entry.error.length > 0) {
         gethostname(host, sizeof(host) - 1);
-        fprintf(stderr, "pvm: a task on %s cannot enter your folder: %s\n", host, entry.error.text);
+        fprintf(stderr, "pvm: a task on %s cannot enter your directory: %s\n", host,
+                entry.error.text);
         return EXIT_TROUBLE;
     }
     if (*debugger)

@@ -102,7 +102,7 @@ void host_copy_send_folder(struct host_copy *copy)
     copy->listed_us = copy->hub->listed_us;
     copy->is_busy = !refusal;
     if (refusal) {
-        text_fail(&copy->failure, "this folder cannot be sent, because %s", refusal);
+        text_fail(&copy->failure, "this directory cannot be sent, because %s", refusal);
         if (!copy->is_bare && !inventory_lacks_patterns(&offer->inventory))
             hub_answer(copy->hub, FOLDER_REFUSED, NULL, refusal);
         return;
@@ -133,7 +133,7 @@ void host_copy_abandon(struct host_copy *copy)
     if (!copy->upload.offer || copy->place.length > 0)
         return;
     mirror_upload_end(&copy->upload);
-    text_fail(&copy->failure, "the program has ended before the folder was there");
+    text_fail(&copy->failure, "the program has ended before the directory was there");
     copy->is_busy = false;
 }
 

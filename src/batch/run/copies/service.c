@@ -84,7 +84,7 @@ static void answer_place(struct fleet *fleet, const struct host_copy *copy)
     if (place->length > 0 && copy->failure.length == 0)
         hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, place->text);
     else if (fleet->is_cut_off || host_table_tid(copy->host) == copy->host_tid)
-        add_failure(fleet, "%s gets no copy of this folder: %s", copy->host,
+        add_failure(fleet, "%s gets no copy of this directory: %s", copy->host,
                     copy->failure.length > 0 ? copy->failure.text
                                              : "its " WORKER_PROGRAM " has ended; see `pvm log`");
 }
@@ -205,7 +205,7 @@ static void explain_failures(struct fleet *fleet, const char *hosts)
     FLEET_EACH(copy, fleet)
     {
         if (copy->place.length == 0 && copy->has_refused)
-            add_failure(fleet, "a task has not run, because %s got no copy of this folder: %s",
+            add_failure(fleet, "a task has not run, because %s got no copy of this directory: %s",
                         copy->host, copy->failure.text);
         if (copy->place.length == 0 || copy->is_discarded)
             continue;
@@ -718,9 +718,9 @@ int service_main(char **words)
     unsetenv("PVM_SEAL"); /* the client has warned if the virtual machine has a weaker one */
     fleet->hub.tid = part_enrol();
     if (fleet->hub.tid < 0)
-        add_failure(fleet, "the folder cannot be offered to the hosts: %s", pvm_reason());
+        add_failure(fleet, "the directory cannot be offered to the hosts: %s", pvm_reason());
     else if (!find_address(&service))
-        add_failure(fleet, "no working directory: %s; cd to a folder", strerror(errno));
+        add_failure(fleet, "no working directory: %s; cd to a directory", strerror(errno));
     else
         find_read_only(&service);
     if (fleet->hub.answer.length == 0)

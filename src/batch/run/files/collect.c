@@ -633,7 +633,7 @@ static bool warn_of_left(const struct collection *collection, struct strbuf *bat
         record_put_note(
             batch,
             "%s %.200s stays on that host, like all that jobs write outside a "
-            "temporary folder; fetch results with --return, or use relative paths and no "
+            "temporary directory; fetch results with --return, or use relative paths and no "
             "--workdir",
             is_sure ? "the result" : "any result in", path.text);
     strbuf_fini(&path);
@@ -663,7 +663,7 @@ void collection_warn(struct collection *collection, struct told_of_files *told,
     if (!told->of_dropped && collection->dropped.length > 0) {
         told->of_dropped = true;
         record_put_note(batch,
-                        "job %" PRIu64 " wrote %.200s in its temporary folder, where such files "
+                        "job %" PRIu64 " wrote %.200s in its temporary directory, where such files "
                         "are removed; name the files that you want to keep with --return",
                         collection->job->number, collection->dropped.text);
     }

@@ -138,7 +138,7 @@ static void add_matches(const struct search *search, const char *pattern, bool m
                   pattern);
     else if (!is_any_copied)
         text_fail(search->error,
-                  "copies of this folder leave out the read-only data %s; take them out of "
+                  "copies of this directory leave out the read-only data %s; take them out of "
                   ".pvmignore, or list them there behind a !",
                   pattern);
     strbuf_fini(&paths);

@@ -613,8 +613,8 @@ static void fit_to_same_path(struct scratch *scratch, struct strbuf *name)
         return;
     if (*strbuf_text(name) != '/' && !path_stays_below_root("/", strbuf_text(name)))
         text_fail(scratch->problem,
-                  "with --same-path, jobs would not find %s, which lies outside this folder; "
-                  "write its absolute path, or start in the folder above",
+                  "with --same-path, jobs would not find %s, which lies outside this directory; "
+                  "write its absolute path, or start in the directory above",
                   name->text);
 }
 

@@ -135,7 +135,7 @@ static void check_entry(void *context, const char *path, const char *below,
     else if (S_ISREG(status->st_mode))
         source->total_bytes += (uint64_t)status->st_size;
     else if (!*below && !S_ISDIR(status->st_mode))
-        text_fail(&source->failure, "%s: it is neither a plain file nor a folder", path);
+        text_fail(&source->failure, "%s: it is neither a plain file nor a directory", path);
 }
 
 static void walk_source(const char *path, struct source *source, struct strbuf *error)

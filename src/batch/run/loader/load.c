@@ -321,7 +321,7 @@ static bool store_hook(char path[PATH_BYTES])
         cache_hold(folder, false); /* notes the use, and ends with our exec */
     else
         fprintf(stderr,
-                "pvm: no folder can store " PROGRAM_HOOK " (%s); name one without blanks "
+                "pvm: no directory can store " PROGRAM_HOOK " (%s); name one without blanks "
                 "with XDG_CACHE_HOME\n",
                 strbuf_text(&refusals));
     strbuf_fini(&refusals);

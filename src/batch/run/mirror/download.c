@@ -94,7 +94,7 @@ static bool make_room(struct mirror_download *download, uint64_t bytes)
                                  : SHARES_BLOCKS;
     if (!sharing && tree_free_bytes(download->fallback) < copy_bytes)
         text_fail(download->problem,
-                  "it needs %s for a copy of this folder in %s; make room, or list parts in "
+                  "it needs %s for a copy of this directory in %s; make room, or list parts in "
                   ".pvmignore",
                   size_text(copy_bytes, (char[SIZE_TEXT_BYTES]){0}), download->fallback);
     else

@@ -19,7 +19,7 @@
 enum { MIRROR_SLICE_BYTES = 8 << 20, MIRROR_OPEN_BYTES = 16 << 10 };
 
 #define MIRROR_UNSEEN_REFUSAL                                                                      \
-    "it does not see the target of the link %s, and with that the folder is too large for a "      \
+    "it does not see the target of the link %s, and with that the directory is too large for a "   \
     "copy; mount the target there, or leave the host out"
 
 /* Each with the members that it uses. */

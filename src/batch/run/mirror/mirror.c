@@ -438,7 +438,7 @@ int mirror_make_room(struct mirror *mirror, uint64_t bytes, struct strbuf *probl
         return 0;
     }
     return text_fail(problem,
-                     "it needs %s for this folder, but has only %s free in %s; make room, set "
+                     "it needs %s for this directory, but has only %s free in %s; make room, set "
                      "XDG_CACHE_HOME in ~/.pvmprofile there, or list parts in .pvmignore",
                      size_text(bytes, needed), size_text(tree_free_bytes(mirror->path), left),
                      mirror->path);

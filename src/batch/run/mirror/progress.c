@@ -45,7 +45,7 @@ void transfer_describe(struct strbuf *line, const char *host, const char *verb,
     char done[SIZE_TEXT_BYTES], total[SIZE_TEXT_BYTES];
     if (!transfer_is_large(count) || line->length > LINE_BYTES)
         return;
-    text_addf(line, "%s%s %s %s of %s", line->length > 0 ? ", " : "sending this folder: ", host,
+    text_addf(line, "%s%s %s %s of %s", line->length > 0 ? ", " : "sending this directory: ", host,
               verb, size_text(count.done_bytes, done), size_text(count.total_bytes, total));
 }
 

@@ -46,7 +46,7 @@ void output_take(struct output *output, struct job *job, uint32_t stream, const 
         return;
     const int failure = errno;
     text_fail(output->error,
-              "cannot keep the output of job %" PRIu64 " in %s or in this folder: %s; make "
+              "cannot keep the output of job %" PRIu64 " in %s or in this directory: %s; make "
               "room there, or set TMPDIR",
               job->binding.number, temporary_folder(), strerror(failure));
     replaced_blame_backups(failure, output->error);

@@ -199,7 +199,7 @@ static void check_options(const struct plan *plan, struct strbuf *error)
                          "command runs; leave out --detach here");
     if (options->copies_folder && options->workdir)
         text_fail(error,
-                  "with %s, jobs run in this folder or its copy; leave out --workdir, and write "
+                  "with %s, jobs run in this directory or its copy; leave out --workdir, and write "
                   "`cd DIR && ...` in the command",
                   copying_option(options));
     if (has_inputs(plan) && template_use_of(&options->template, named_workdir(options)).slot)
@@ -212,7 +212,7 @@ static void take_tmpdir(const char *folder, struct strbuf *error)
 {
     char path[PATH_BYTES];
     if (!realpath(folder, path) || access(path, W_OK | X_OK) < 0)
-        text_fail(error, "--tmpdir %s: %s; name a folder that you can write", folder,
+        text_fail(error, "--tmpdir %s: %s; name a directory that you can write", folder,
                   strerror(errno));
     else
         need_memory(setenv("TMPDIR", path, 1) == 0);
@@ -233,7 +233,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     if (options->detaches)
         *plan->allowance.cgroup = '\0'; /* it may end with the caller */
     if (folder_list(&plan->folders) < 0)
-        return text_fail(error, "no working directory: %s; cd to a folder", strerror(errno));
+        return text_fail(error, "no working directory: %s; cd to a directory", strerror(errno));
     if (options->tmpdir)
         take_tmpdir(options->tmpdir, error);
     if (options->host_list.warning.length > 0)
@@ -736,7 +736,7 @@ int plan_send(const struct plan *plan, struct site *site, struct strbuf *problem
     if (site->is_refused)
         return text_fail(problem, "%s", strbuf_text(&site->remark));
     if (lacks_copy && !site->hello.folder && !options->copies_program && !is_any_brought(site))
-        return text_fail(problem, "there is no folder %s, and %s", plan->folders.text,
+        return text_fail(problem, "there is no directory %s, and %s", plan->folders.text,
                          strbuf_text(&site->remark));
     send_setup(plan, site);
     site->has_setup = true;

@@ -150,7 +150,7 @@ static void check_text(const struct check *check, const char *name, const char *
         if (mentions(text, *at, "PVM_JOB"))
             text_addf(warnings,
                       "%s uses %s, which is equal for all jobs of an allocation; if it names a "
-                      "file or folder, write $%s-$PVM_JOB%c",
+                      "file or directory, write $%s-$PVM_JOB%c",
                       name, *at, *at, 0);
     }
     check_scratch(check, name, text, is_users);

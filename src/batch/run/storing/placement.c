@@ -34,7 +34,7 @@ static const struct {
     [TELL_JOURNAL] = {"another job has changed its database",
                       "; give each job a database of its own"},
     [TELL_WITHHELD] = {"its copy lacked your file of that name",
-                       "; add a link to that file or its folder"},
+                       "; add a link to that file or its directory"},
     [TELL_OPEN] = {"a process on this computer has the file of that name open", ""}};
 
 /* These last as long as the process. */
@@ -173,7 +173,7 @@ static void tell_replaced(const struct unpacking *unpacking, const struct replac
         path_format(
             rest,
             " without being sent yours, which is now %s; further such files go to that "
-            "folder too. If jobs need the old content, send it in the copy of this folder%s",
+            "directory too. If jobs need the old content, send it in the copy of this directory%s",
             old->kept, unpacking->to->kinship ? "" : " or with --basefile");
         remark_on_file(unpacking, &news.counts[TELL_UNSEEN], rest);
     }

@@ -329,6 +329,6 @@ void replaced_describe_place(struct strbuf *text)
 {
     if (mkdir(INSIDE_MARK "/told", 0777) == 0)
         text_addf(text, "old files are kept in " IGNORE_REPLACED ", where find and grep meet them, "
-                        "because this disk has no place of yours outside this folder; work in a "
-                        "subfolder to avoid that");
+                        "because this disk has no place of yours outside this directory; work in a "
+                        "subdirectory to avoid that");
 }

@@ -84,7 +84,7 @@ void job_folder_refuse(const struct workplace *place, int tid)
 {
     copy_wish_answer(tid, RECORD_UNFIT, 0, "its job has ended; let the job wait for it");
     record_put_note(place->batch, "a task has not run, because the job that spawned it had ended "
-                                  "and its folder was gone; let jobs wait for their tasks");
+                                  "and its directory was gone; let jobs wait for their tasks");
 }
 
 bool job_folder_recall(struct job_folder *folder)

@@ -258,8 +258,8 @@ static bool take_failure(struct slot *slot, int failure, bool may_wait)
     if (failure == ENOENT && place->copy.scratch && program_is_relative_path(place->program) &&
         workplace_find(place, slot->collection.folder.text, place->program, path) < 0)
         text_fail(&place->problem,
-                  "the copy of this folder has no program %s; check its name and mode. A venv is "
-                  "never copied: use one outside this folder, and make it on that host too",
+                  "the copy of this directory has no program %s; check its name and mode. A venv "
+                  "is never copied: use one outside this directory, and make it on that host too",
                   place->program);
     if (is_lack || (*place->program && failure != E2BIG)) {
         text_fail(&place->problem, "cannot start %s: %s; %s",

@@ -47,7 +47,7 @@ void sweep_take(struct sweep *sweep, struct sweep_thing thing, int lock_fd)
             close(lock_fd);
     } else if (!cache_remove_locked(thing.path, lock_fd)) {
         state = SWEEP_FAILED;
-        thing.reason = "it cannot be removed; check its folder and its disk";
+        thing.reason = "it cannot be removed; check its directory and its disk";
     }
     sweep_report(sweep, thing, state, bytes);
 }

@@ -72,8 +72,8 @@ int registry_make_folder(const struct locator *locator, struct strbuf *error)
     }
     if (!is_there)
         text_fail(error,
-                  "no folder can store the files of %s (%s); make room in one of these "
-                  "folders, or repair it",
+                  "no directory can store the files of %s (%s); make room in one of these "
+                  "directories, or repair it",
                   locator->name, strbuf_text(&refusals));
     strbuf_fini(&refusals);
     return is_there ? 0 : -1;

@@ -271,7 +271,7 @@ enum store_opening store_open(struct store *store, const char *path, enum store_
                             .sync_us = NEVER};
     str_copy(store->path, sizeof(store->path), path);
     if (store->fd < 0) {
-        text_fail(error, "cannot open %s: %s; check that folder", path, strerror(errno));
+        text_fail(error, "cannot open %s: %s; check that directory", path, strerror(errno));
         return STORE_FAILED;
     }
     /* A file system without locks is used as it is. */

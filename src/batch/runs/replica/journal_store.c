@@ -399,7 +399,7 @@ static void ask_for_folder(struct journal_store *run, bool awaits)
                          (primary->folder.lacks_files && is_absent);
     if (is_late && !run->has_told_lateness) {
         display_say(dispatch->display,
-                    "hosts that need a copy of the folder start no job until %s has sent it%s; "
+                    "hosts that need a copy of the directory start no job until %s has sent it%s; "
                     "that computer must be connected for this",
                     primary->locator.origin, awaits ? ", after the earlier runs" : "");
         run->has_told_lateness = true;

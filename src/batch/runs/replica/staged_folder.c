@@ -137,7 +137,7 @@ static enum push_answer judge_push(struct staged_folder *folder, const struct re
     const struct mirror_download *download = &push->download;
     if (push->problem.length > 0) {
         text_cut(body, 0);
-        text_addf(body, "%s cannot keep the folder: %s", folder->host, push->problem.text);
+        text_addf(body, "%s cannot keep the directory: %s", folder->host, push->problem.text);
         if (folder->lacks_files)
             text_fail(&folder->failure, "%s", body->text);
         return PUSH_REFUSED;

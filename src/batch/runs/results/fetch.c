@@ -514,7 +514,7 @@ static void find_missing(struct run_client *client, const struct options *option
             words_add(missing, options->results);
         else
             text_addf(job->result_number <= known->dropped_count ? dropped : missing,
-                      "the folder of job %" PRIu64 "%c", number, 0);
+                      "the directory of job %" PRIu64 "%c", number, 0);
     }
     map_fini(&jobs);
 }

@@ -202,7 +202,7 @@ static bool has_newer_folder(struct renderer *renderer, const struct job *job)
     if (!is_told)
         display_say(&renderer->display,
                     "%s has newer results, first for job %" PRIu64 ", which stay; to get those of "
-                    "this run, fetch into another folder",
+                    "this run, fetch into another directory",
                     renderer->spec.options.results, job->binding.number);
     is_told = true;
     return true;

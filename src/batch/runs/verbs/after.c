@@ -167,8 +167,9 @@ void after_warn_of_program(const struct plan *plan)
     plan_list_program(plan, &files);
     if (files.length > 0)
         fprintf(stderr,
-                "pvm run: %s%s is sent as it is now, but jobs in this folder or in a copy may find "
-                "a later edit; if an earlier run builds it, start this one after the end of that\n",
+                "pvm run: %s%s is sent as it is now, but jobs in this directory or in a copy may "
+                "find a later edit; if an earlier run builds it, start this one after the end of "
+                "that\n",
                 files.text, words_count(&files) > 1 ? ", with what it needs," : "");
     strbuf_fini(&files);
 }

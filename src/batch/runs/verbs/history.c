@@ -81,7 +81,7 @@ static bool tell_files(const struct replay *replay, const struct spec *spec, str
     struct strbuf place = {0}, ignored = {0};
     const uint64_t count = fetch_find_folder(&client->found.locator, spec, &place);
     if (place.length == 0) {
-        text_addf(text, "No results are on this computer; `pvm runs %s fetch FOLDER` brings them. ",
+        text_addf(text, "No results are on this computer; `pvm runs %s fetch DIR` brings them. ",
                   client->name);
         return false;
     }

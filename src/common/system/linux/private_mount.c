@@ -317,13 +317,13 @@ static int mount_at(const struct private_mount *wish, const char *path, struct s
     if (!exists || make_way(path, S_ISREG(status.st_mode), !wish->is_read_only) < 0 ||
         mount(folder, path, NULL, MS_BIND | MS_REC, NULL) < 0 ||
         (wish->is_read_only && make_read_only(path) < 0)) {
-        strbuf_addf(error, "nothing can be mounted at %s (%s); make that folder there", path,
+        strbuf_addf(error, "nothing can be mounted at %s (%s); make that directory there", path,
                     strerror(errno));
         return -1;
     }
     if (leads_to(folder, &status))
         return 0;
-    strbuf_addf(error, "%s holds PVM's own files there; work in a folder below it", path);
+    strbuf_addf(error, "%s holds PVM's own files there; work in a directory below it", path);
     return -1;
 }
 

@@ -113,7 +113,7 @@ static void write_refusal(const struct search *search, const char *fault, struct
     }
     add_compiler(search, &file, text);
     const bool can_link = add_pvm_libraries(search, &file, text);
-    strbuf_addf(text, "`%s", can_link ? "" : " after `make agents` in PVM's source folder");
+    strbuf_addf(text, "`%s", can_link ? "" : " after `make agents` in PVM's source directory");
     strbuf_fini(&file);
 }
 

@@ -389,8 +389,8 @@ enum program_stored program_cache_open(struct program_draft *draft)
             return size_bytes > 0 ? STORED_PART : publish_draft(draft);
         discard_draft(draft, STORED_UNWRITTEN);
     }
-    strbuf_addf(draft->cause, "%smake room there, or name a folder with XDG_CACHE_HOME",
-                draft->cause->length ? "; " : "no folder can store it; ");
+    strbuf_addf(draft->cause, "%smake room there, or name a directory with XDG_CACHE_HOME",
+                draft->cause->length ? "; " : "no directory can store it; ");
     return STORED_NOWHERE;
 }
 

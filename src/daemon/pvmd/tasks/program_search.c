@@ -343,8 +343,8 @@ static void refuse_file(const struct program_question *question, const struct pr
 {
     answer->status = question->query.is_for_task ? STATUS_DENIED : STATUS_NO_FILE;
     strbuf_addf(&answer->text,
-                "its %s is not yours: another account owns it or a folder above it; "
-                "work in a folder of your own",
+                "its %s is not yours: another account owns it or a directory above it; "
+                "work in a directory of your own",
                 file->source);
 }
 

@@ -257,7 +257,7 @@ static int start_found(char **argv)
     if (status != PvmBadVersion)
         return status;
     return explain(PvmCantStart, "the pvmd of this PVM is neither beside the library or the "
-                                 "program, nor in PVM_ROOT or PATH; add its folder to PATH");
+                                 "program, nor in PVM_ROOT or PATH; add its directory to PATH");
 }
 
 /* PVM 3.4 reads PVM_DPATH only for other hosts, so an old setting must not prevent a start here. */

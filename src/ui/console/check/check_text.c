@@ -189,8 +189,8 @@ static void judge_folder(const struct check_text *text)
     const char *folder = text_of(text, "folder");
     if (!*folder)
         print_step(text, "folder", RESULT_NOTE,
-                   "the current folder is not there; `pvm run` sends a copy, unless it is a home "
-                   "or too large");
+                   "the current directory is not there; `pvm run` sends a copy, unless it is a "
+                   "home or too large");
     else if (number_of(text, "shared") > 0)
         print_step(text, "folder", RESULT_OK, "%s is shared: it has the same inode and time",
                    folder);

@@ -334,8 +334,8 @@ static bool review_files(struct job_files *files, bool takes_inputs, uint64_t en
         inputs_compare(&files->inputs, ended_ns);
     if (!search_files(files->folder, files->arguments, review_file, review) &&
         files->resumed.commit && !files->inputs.knows_uses)
-        out_explain("warning: only the first %d files of this folder are compared with the "
-                    "checkpoint; list the folders of results in .pvmignore",
+        out_explain("warning: only the first %d files of this directory are compared with the "
+                    "checkpoint; list the directories of results in .pvmignore",
                     SEARCH_ENTRIES_MAX);
     inputs_accept(&files->inputs, files->is_forced);
     return refuse_changes(files);

@@ -24,7 +24,7 @@
 
 extern char **environ;
 
-#define OTHER_FOLDER "name another folder"
+#define OTHER_FOLDER "name another directory"
 #define FORCE "add --checkpoint-force if its state has the same meaning"
 
 /* ---- options ---- */
@@ -35,7 +35,7 @@ bool request_check(struct checkpoint_request *request, bool may_rerun)
     const bool wants_checkpoints = request->folder || request->every || request->is_forced ||
                                    (request->restarts && !may_rerun);
     if (wants_checkpoints && (!request->folder || !*request->folder))
-        out_explain("the name of a folder for checkpoints is missing; write `--checkpoint DIR`");
+        out_explain("the name of a directory for checkpoints is missing; write `--checkpoint DIR`");
     else if (request->every && request->every_s < 0)
         out_explain("--checkpoint-every \"%s\": must be " QUANTITY_TIME, request->every);
     else

@@ -235,7 +235,7 @@ void rollbacks_finish_reopened(struct outputs *outputs, const struct outputs *la
         file->is_split = true;
         out_explain(
             "warning: %s has its part up to commit %u on %s, and goes on at %s; unless these "
-            "hosts share the folder, join the parts",
+            "hosts share the directory, join the parts",
             outputs_name_in(folder, file->record.path), (unsigned)outputs->commit, file->host,
             namesake->host);
     }

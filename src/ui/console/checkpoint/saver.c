@@ -302,7 +302,7 @@ static int judge_fetch(struct saver *saver, const char *team, int seat, int size
         return saver->stored;
     if (!saver->has_refused && is_all)
         out_explain("--checkpoint keeps one team, which in %s is \"%s\", so the new team \"%s\" is "
-                    "refused; let the program form only one, or name another folder",
+                    "refused; let the program form only one, or name another directory",
                     saver->store.folder, own->text, team);
     else if (!saver->has_refused)
         out_explain("--checkpoint keeps a team of the %u tasks that pvm starts, so team \"%s\" of "

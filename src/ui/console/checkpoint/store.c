@@ -106,7 +106,7 @@ static int lock_folder(struct checkpoint_store *store)
     if (fcntl(store->lock_fd, F_SETLK, &whole) < 0 && (errno == EAGAIN || errno == EACCES))
         return text_fail(&store->error,
                          "another pvm keeps its checkpoints in %s; wait for its end, or "
-                         "name another folder",
+                         "name another directory",
                          store->folder);
     (void)!pread(store->lock_fd, store->mark, sizeof(store->mark) - 1, 0);
     const bool has_ended = !*store->mark && fstat(store->lock_fd, &status) == 0;

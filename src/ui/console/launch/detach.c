@@ -54,7 +54,8 @@ static const char *find_problem(const struct launch *launch)
     if (launch->count ? str_to_i64(launch->count, &count) < 0 || count < 1 : !launch->has_ranks)
         return "the number of tasks is unknown; write `-np N` before the program";
     if (detach_leaves_folder(launch->checkpoint.folder) || detach_leaves_folder(launch->input_path))
-        return "only this folder travels; give --checkpoint and --input a relative path inside it";
+        return "only this directory travels; give --checkpoint and --input a relative path inside "
+               "it";
     if (launch->has_same_path && launch->checkpoint.folder)
         return "a restart could not cut the files back under --same-path; let the program use "
                "relative paths, or leave out --detach";

@@ -316,7 +316,7 @@ static int open_check(struct check *check)
     struct launch *launch = check->launch;
     if (work_folder_open(&check->work, &launch->read_only) < 0)
         return -1;
-    out_explain("the test runs the program several times, in a temporary copy of this folder; "
+    out_explain("the test runs the program several times, in a temporary copy of this directory; "
                 "paths outside that copy are really written%s",
                 launch->read_only.length > 0 ? ", and so are those of --read-only" : "");
     path_format(check->checkpoints, "%s" TRIAL_CHECKPOINTS, check->work.results);
@@ -372,7 +372,7 @@ int restart_check_run(struct console *console, struct launch *launch)
     if (has_run)
         print_extent(check);
     if (check->keeps_results)
-        printf("The files of each run stay in %s; remove that folder afterwards.\n",
+        printf("The files of each run stay in %s; remove that directory afterwards.\n",
                check->work.results);
     free_check(check);
     launch->parts->argv = argv;

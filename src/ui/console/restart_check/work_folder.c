@@ -236,8 +236,8 @@ static int check_room(struct work_folder *work)
         statvfs(work->path, &disk) == 0 &&
         pass.size_bytes > (uint64_t)disk.f_bavail * disk.f_frsize / 2)
         text_fail(work->error,
-                  "a copy of this folder needs %" PRIu64 " MiB, more than half of the free room; "
-                  "move old results away, or name large inputs by --read-only PATH",
+                  "a copy of this directory needs %" PRIu64 " MiB, more than half of the free "
+                  "room; move old results away, or name large inputs by --read-only PATH",
                   pass.size_bytes >> 20);
     return text_status(work->error);
 }
@@ -253,7 +253,7 @@ int work_folder_open(struct work_folder *work, const struct strbuf *read_only)
         words_add(&work->linked, path);
     }
     if (folder_list(&work->names) < 0)
-        return text_fail(work->error, "the current folder: %s; enter it again", strerror(errno));
+        return text_fail(work->error, "the current directory: %s; enter it again", strerror(errno));
     if (!mkdtemp(path_format(path, "%s" ENDING, work->names.text)) &&
         !mkdtemp(path_format(path, "%s/pvm" ENDING, temporary_folder())))
         return fail_to_write(work->error, path);
@@ -261,7 +261,7 @@ int work_folder_open(struct work_folder *work, const struct strbuf *read_only)
         str_copy(work->path, PATH_BYTES, path);
     if (lies_in_folder(work, getenv("HOME")) || lies_in_folder(work, work->path))
         return text_fail(work->error,
-                         "the test would copy all of %s; start it in a folder that has only the "
+                         "the test would copy all of %s; start it in a directory that has only the "
                          "program's files",
                          work->names.text);
     if (mkdir(path_format(path, "%s.results", work->path), S_IRWXU) < 0)

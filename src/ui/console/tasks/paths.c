@@ -101,14 +101,14 @@ void paths_suggest(const char *program)
                     program);
     if (strchr(program, '/')) {
         if (program[0] != '/' && !exists_here(program))
-            out_explain("%s is not in the current folder either", program);
+            out_explain("%s is not in the current directory either", program);
         return;
     }
     char path[SPAWN_WHERE_BYTES_MAX];
     if (!paths_find(program, path))
         return;
-    out_explain("spawn searches neither the current folder nor PATH; write %s", path);
+    out_explain("spawn searches neither the current directory nor PATH; write %s", path);
     if (*path == '/' && !is_in_default_directory())
-        out_explain("that task does not start in the current folder, unless you write -:. before "
-                    "the program");
+        out_explain("that task does not start in the current directory, unless you write -:. "
+                    "before the program");
 }
