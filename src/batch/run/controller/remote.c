@@ -66,6 +66,7 @@ static bool is_with_user(const struct plan *plan)
     return !locator || str_equal(locator->holders[0], locator->origin);
 }
 
+/* A lasting proof is preferred, since a controller that moves ends without removing its own. */
 bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
 {
     struct proof *of_folder = &remote->proofs[0], *of_home = &remote->proofs[1];
@@ -77,9 +78,9 @@ bool remote_asks_for_proof(struct remote *remote, const struct plan *plan)
         return false;
     of_folder->folder = plan->folders.text;
     of_home->folder = plan_home(plan);
-    if (doubts & DOUBTS_FOLDER && is_with_user(plan))
+    if (doubts & DOUBTS_FOLDER && !*plan->folder_proof && is_with_user(plan))
         folder_proof_make(of_folder->folder, of_folder->way);
-    if (doubts & DOUBTS_HOME && is_with_user(plan))
+    if (doubts & DOUBTS_HOME && !*plan->home_proof && is_with_user(plan))
         folder_proof_make(of_home->folder, of_home->way);
     words_add(&ways, *of_folder->way ? of_folder->way : plan->folder_proof);
     words_add(&ways, *of_home->way ? of_home->way : plan->home_proof);
