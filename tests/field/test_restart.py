@@ -36,7 +36,7 @@ def program(vm):
 
 
 def stored(vm):
-    """The number of the stored commit, by pvm-checkpoint(5)."""
+    """The number of the stored commit, by dev/checkpoint.md."""
     path = vm.folder / "saved/pvm.checkpoint"
     return int.from_bytes(path.read_bytes()[17:25], "big") if path.exists() else 0
 

@@ -17,7 +17,7 @@ from helpers import SOURCE, need
 
 pytestmark = pytest.mark.generic
 
-REASONS = {"1": "job=", "2": "unexpected keyword", "3": "reads all results"}
+REASONS = {"job": "job=", "actor": "unexpected keyword", "joblib": "reads all results"}
 WAYS = "map", "joblib", "dask", "actor"
 SETTINGS = dict(job=dict(job="j"), max_tasks=dict(max_tasks_per_child=1), cpus=dict(cpus=1),
                 initializer=dict(initializer=work.in_buffer, initargs=["initialized"]))
@@ -27,13 +27,14 @@ DEAR = {"max_tasks", "cpus"}  # they need workers of their own
 
 
 def table():
-    rows = re.findall(r"(?m)^\.It [A-Z] (\w+) Ta (.*)",
-                      (SOURCE / "docs/man/pvm-python.7").read_text())
-    marks = {frozenset([name, other]): mark for number, (name, cells) in enumerate(rows)
-             for (other, _), mark in zip(rows[:number], cells.split(" Ta "))}
+    """Each pair of features with its key in REASONS, or "+" if the manual lets it work."""
     names = *WAYS, *SETTINGS, *OPTIONS, "reference", "future", "handle"
-    assert marks.keys() == set(map(frozenset, itertools.combinations(names, 2)))
-    return marks
+    marks = dict.fromkeys(map(frozenset, itertools.combinations(names, 2)), "+")
+    page = (SOURCE / "docs/man/pvm-python.7").read_text().partition("FEATURES THAT COMBINE")[2]
+    rows = re.findall(r"(?m)^\.It (\w+) Ta (.*) Ta ", page)
+    refused = {frozenset([name, other]): name for name, cell in rows for other in cell.split(", ")}
+    assert set(refused.values()) == REASONS.keys() and refused.keys() <= marks.keys()
+    return marks | refused
 
 
 def chosen(choices, features):

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The bytes of the journal of a detached run: a header, then records. pvm-journal(5) is the format.
+ * The bytes of the journal of a detached run: a header, then records. dev/journal.md is the format.
  *
  * A reader passes over types that it does not know, and over bytes behind the last field that it
  * knows. Only a change that it would misread raises the version.

@@ -10,7 +10,7 @@
  * of the same name comes first, by which a host that sees that target keeps the link. In a folder
  * that would be too large, only this entry is listed, unless the link is in |followed|.
  *
- * An inventory is a list of strings, each with its NUL; pvm-journal(5) has the format. The first
+ * An inventory is a list of strings, each with its NUL; dev/journal.md has the format. The first
  * says why the inventory is not whole, or is empty. The second names what is left out.
  * All calls block, and any thread may make them.
  */

@@ -62,7 +62,7 @@ def await_standby(step, *candidates):
 
 
 def await_launch_record(host):
-    """Waits until the journal on |host| has the record of type 28: pvm-journal(5)."""
+    """Waits until the journal on |host| has the record of type 28: dev/journal.md."""
     record = bytes.fromhex("00000000 1c 0000000000000000 939a173c6b97604b")
     pvmtest.wait_until(
         lambda: any(record in path.read_bytes() for path in host.home.rglob("*.journal")),

@@ -19,7 +19,7 @@ from pvmtest import STEP_LIMIT_S, Lines, Peaks, await_end, is_stopped, size, wai
 
 pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.generic, pytest.mark.seconds(90)]
 
-# The rows of the table in docs/mpp.md.
+# The rows of the table in pvm-mpp(7).
 OF_PVM = (r"variable:PVM.*", r"descriptor:[012]", "terminal")
 OF_NODES = (r"variable:(SLURM|FI_OFI_).*", r"hard:.*", "Cpus_allowed:")
 FACTS = {"status": 0, "exact": True, "Umask:": "0027"}

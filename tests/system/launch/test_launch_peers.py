@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Compares what the tasks of `pvm PROGRAM` observe with those of srun and mpirun: on one computer,
 on ssh hosts and in Slurm jobs. Each pattern of known differences is a row of the table in
-docs/mpp.md. Needs root and Slurm."""
+pvm-mpp(7). Needs root and Slurm."""
 import concurrent.futures
 import signal
 import subprocess

@@ -20,7 +20,7 @@ ELSEWHERE = ["hosts.md"]  # hosts/test_check.py follows it, with real sshd and f
 PAGES = ["README.md", "python/README.md", "docs/reference/pvm_fortran.3.md#EXAMPLES",
          "docs/reference/pvm-run.1.md#Blocks of a large input",
          "docs/reference/pvm-python.7.md#EXAMPLES", "docs/reference/pvm.team.3.md#A whole program",
-         "docs/reference/pvm_state.3.md#EXAMPLES",
+         "docs/reference/pvm_state.3.md#EXAMPLES", "docs/reference/pvm-porting.7.md#EXAMPLES",
          *("docs/" + path.name for path in sorted(SOURCE.glob("docs/*.md"))
            if path.name not in ELSEWHERE)]
 # `make check` has python/README.md, programs in README.md, replacements in pvm_fortran(3), and the

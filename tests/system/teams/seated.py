@@ -17,7 +17,7 @@ def result_of(size):
 
 
 def version_in(path):
-    """By pvm-checkpoint(5)."""
+    """By dev/checkpoint.md."""
     with open(path, "rb") as file:
         head = file.read(25)
     assert head[:12] == b"PVMCKPT\n\0\0\0\1" and head[16] == 1

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The description of a detached `pvm -np` or `pvm mpirun` (run/protocol/launch_job.h). The user's
  * console writes it, the journal stores it as the value of --launch, and the controller, the worker
- * and the job's console read it. pvm-journal(5) has the format. This file does no I/O. */
+ * and the job's console read it. dev/journal.md has the format. This file does no I/O. */
 #ifndef RUN_OPTIONS_LAUNCH_DESCRIPTION_H
 #define RUN_OPTIONS_LAUNCH_DESCRIPTION_H
 

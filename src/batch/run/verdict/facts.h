@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The bytes that pass between judge and witness. Evidence is a sequence of facts. Detached runs
- * store both (pvm-journal(5)), so the numbers here never change. No I/O. */
+ * store both (dev/journal.md), so the numbers here never change. No I/O. */
 #ifndef RUN_VERDICT_FACTS_H
 #define RUN_VERDICT_FACTS_H
 

@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-/* pvm-journal(5) has these in this order. New ones go behind all that is stored now. */
+/* dev/journal.md has these in this order. New ones go behind all that is stored now. */
 #define SPEC_TEXTS(options, plan)                                                                  \
     {&(options)->template.words, &(options)->template.names,                                       \
      &(options)->template.mark,  &(plan)->folders,                                                 \

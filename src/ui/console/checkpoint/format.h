@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The bytes of a checkpoint, which pvm-checkpoint(5) describes: a head, the pieces of all seats as
+/* The bytes of a checkpoint, which dev/checkpoint.md describes: a head, the pieces of all seats as
  * they have come, and an end. The records are framed as a journal's. This file does no I/O. */
 #ifndef CONSOLE_CHECKPOINT_FORMAT_H
 #define CONSOLE_CHECKPOINT_FORMAT_H

@@ -29,7 +29,7 @@ struct inputs {
 
 void inputs_init(struct inputs *inputs);
 void inputs_fini(struct inputs *inputs);
-/* The bytes of pvm-checkpoint(5). Any bytes are safe. */
+/* The bytes of dev/checkpoint.md. Any bytes are safe. */
 void inputs_write(const struct inputs *inputs, struct wr *out);
 void inputs_read(struct inputs *inputs, struct rd *in);
 

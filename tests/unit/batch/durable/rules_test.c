@@ -25,7 +25,7 @@ static void the_format_stays(void)
     journal_put_header(&out);
     journal_put(&out, JOURNAL_NOTE, 7, "hi", 2);
     OK(out.length == sizeof(expected) - 1 && memcmp(out.bytes, expected, out.length) == 0,
-       "header and record are as pvm-journal(5) says");
+       "header and record are as dev/journal.md says");
     wr_fini(&out);
 }
 
