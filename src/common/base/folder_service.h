@@ -56,6 +56,7 @@
  * FOLDER_WATCHED; both unless it was found unchanged after its last process.
  * With --named-only, "*" means each copy that is known to have changed.
  * The end of the input counts as "end *". Warnings go to standard error.
+ * A launcher of tasks appends "=N" to "judge", "end" and "abort": how many it has had so far.
  *
  * Each request that judges or moves files answers with the FOLDER_UNFIT and FOLDER_VERDICT that are
  * new. "judge" and "settle" wait for no other host, fail if one of the HOSTS is lost, and repeat

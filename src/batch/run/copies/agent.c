@@ -309,8 +309,8 @@ static void end_return(struct agent *agent)
 static void tell_if_unchanged(struct agent *agent)
 {
     const uint64_t began_us = now_us();
-    if (agent->searched_count == agent->user_count || began_us < agent->search_us ||
-        agent->has_unstored)
+    if (!agent->tree.slot || agent->searched_count == agent->user_count ||
+        began_us < agent->search_us || agent->has_unstored)
         return;
     agent->searched_count = agent->user_count;
     if (!part_has_users(agent->tree.path) && !live_tree_has_changes(&agent->tree))

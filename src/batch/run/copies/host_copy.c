@@ -11,6 +11,7 @@
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
 
+#include <pvm3.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -21,10 +22,14 @@ bool host_copy_is_open(const struct host_copy *copy)
     return copy->place.length > 0 && !copy->is_closing;
 }
 
+/* The service keeps the record of its own directory, so the agent beside it reports only on the
+ * copy that it holds for its nodes. */
 uint32_t host_copy_place(const struct host_copy *copy)
 {
     if (copy->outer)
         return copy->outer->number;
+    if (copy->place.length > 0 && copy->host_tid == pvm_tidtohost(copy->hub->tid))
+        return copy->number;
     return copy->shared.length > 0 && !copy->is_waived ? 0 : copy->number;
 }
 

@@ -31,6 +31,7 @@ struct hub {
     char host[256];
     struct site site; /* of the service's computer; its plan is the model for the others */
     struct site_report report;
+    uint64_t started_count; /* of the launcher's tasks */
     struct usage usage;
 };
 

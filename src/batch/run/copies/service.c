@@ -150,6 +150,17 @@ static void answer_sharers(struct hub *hub, char *hosts)
             hub_answer(hub, FOLDER_PLACE, name, hub->address.source);
 }
 
+/* The nodes of a job hardly see a directory on the disk of its first node. */
+static void choose_watching(struct hub *hub, bool has_host_apart)
+{
+    const bool is_early = hub->watches_early || hub->origin.has_checkpoints;
+    const bool wants_copies = hub->judge_plan.work == WORK_TASKS && !hub->address.is_named_only;
+    if (has_host_apart || (is_early && (wants_copies || !has_cluster())))
+        verdicts_watch_all(hub);
+    else if (has_cluster() && !folder_mark_needs_proof(hub->address.mark))
+        verdicts_watch_here(hub);
+}
+
 static void prepare_hosts(struct fleet *fleet, char *hosts)
 {
     struct hub *hub = &fleet->hub;
@@ -159,10 +170,8 @@ static void prepare_hosts(struct fleet *fleet, char *hosts)
             words_add(&names, name);
     const bool is_launcher = hub->origin.sorts_versions;
     const char *apart = is_launcher ? find_apart(fleet, &names) : nullptr;
-    const bool is_early = hub->watches_early || hub->origin.has_checkpoints;
-    const bool wants_copies = hub->judge_plan.work == WORK_TASKS && !hub->address.is_named_only;
-    if ((apart || (is_early && (wants_copies || !has_cluster()))) && !fleet->has_prepared)
-        verdicts_watch_all(hub);
+    if (!fleet->has_prepared)
+        choose_watching(hub, apart != nullptr);
     fleet->has_prepared = true;
     if (is_launcher)
         answer_value(hub);
@@ -485,12 +494,23 @@ static void end_copies(struct service *service, const char *hosts)
 
 /* ---- requests ---- */
 
+static void take_count(struct hub *hub, char *hosts)
+{
+    char *count = strchr(hosts, '=');
+    if (!count)
+        return;
+    hub->started_count = strtoull(count + 1, nullptr, 10);
+    *count = '\0';
+}
+
 static void obey_request(struct service *service, char *verb)
 {
     struct fleet *fleet = &service->fleet;
     char *hosts = verb + strcspn(verb, " ");
     if (*hosts)
         *hosts++ = '\0';
+    if (is_one_of(verb, NAMES("judge", "end", "abort")))
+        take_count(&fleet->hub, hosts);
     if (str_equal(verb, "prepare") && !fleet->is_cut_off) {
         prepare_hosts(fleet, hosts);
     } else if (str_equal(verb, "prepare")) {

@@ -47,12 +47,30 @@ static bool was_sent(const struct fleet *fleet, const struct path_use *changer,
            (knows_path ? (user->flags & OPEN_EXISTED) != 0 : !copy->is_bare);
 }
 
+/* Unless all are to be watched, tasks that find the user's directory start without asking. Others
+ * are counted only when they have got their copy. */
+static bool has_unwatched_tasks(const struct fleet *fleet)
+{
+    const struct hub *hub = &fleet->hub;
+    uint64_t count = hub->report.is_hooked ? hub->report.task_count : 0;
+    if (hub->address.watching == FOLDER_WATCHES_ALL)
+        return false;
+    FLEET_EACH(copy, fleet)
+    {
+        if (copy->waiters.count > 0 && !fleet->is_ending)
+            return false;
+        if (copy->report.is_hooked)
+            count += copy->report.task_count;
+    }
+    return count < hub->started_count;
+}
+
 /* Appends why the uses of |site| are not all known, if that is so. */
 static bool explain_gap(const struct fleet *fleet, uint32_t site, struct strbuf *text)
 {
     const struct site_report *report = fleet_report_of(fleet, site);
-    if (site == 0 && fleet->hub.address.watching != FOLDER_WATCHES_ALL)
-        text_addf(text, "they started before a host without your directory was added");
+    if (site == 0 && has_unwatched_tasks(fleet))
+        text_addf(text, "they started before a host or node without your directory was known");
     else if (report->task_count > 0 && report->gap)
         watch_explain_gap(report->gap, report->gap_program, text);
     return text->length > 0;

@@ -103,12 +103,17 @@ void verdicts_open(struct hub *hub)
              "make room in the temporary directory, or pass --per-host '*'");
 }
 
+void verdicts_watch_here(struct hub *hub)
+{
+    if (hub->site.watch.record)
+        hub->site.plan.wants_hook = hub->site.watch.record->wants_hook = true;
+}
+
 void verdicts_watch_all(struct hub *hub)
 {
-    if (!hub->site.watch.record)
-        return;
-    hub->address.watching = FOLDER_WATCHES_ALL;
-    hub->site.plan.wants_hook = hub->site.watch.record->wants_hook = true;
+    if (hub->site.watch.record)
+        hub->address.watching = FOLDER_WATCHES_ALL;
+    verdicts_watch_here(hub);
 }
 
 /* The file is whole before the answer, and so before a checkpoint is stored. */

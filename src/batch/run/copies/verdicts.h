@@ -15,7 +15,9 @@ struct reporter {
 
 /* Makes the judge, and the record of the service's own computer. Failures go into the answer. */
 void verdicts_open(struct hub *hub);
-/* From now on the tasks in the user's own directory are watched too. */
+/* From now on the tasks in the user's own directory are watched too: only on this computer, or on
+ * all. */
+void verdicts_watch_here(struct hub *hub);
 void verdicts_watch_all(struct hub *hub);
 /* The report was asked for at |asked_us| since 1970. */
 void verdicts_take_report(struct hub *hub, const struct reporter *reporter, struct rd bytes,

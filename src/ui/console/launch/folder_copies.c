@@ -26,6 +26,7 @@ enum { PAUSE_MS_MIN = 250, PAUSE_MS_MAX = 2000 };
 
 static struct folder_client client;
 static bool needs_service;
+static const struct launch *served;
 static struct job_files *job_files; /* of the checkpoints, or NULL */
 static struct {
     bool is_asked; /* the answer is still to be read */
@@ -54,6 +55,14 @@ static void explain_failures(struct strbuf *answer)
     strbuf_fini(answer);
 }
 
+static void ask_verdict(void)
+{
+    char request[32];
+    str_format(request, sizeof(request), "judge =%zu", served->started_count);
+    folder_client_send(&client, request);
+    verdict.is_asked = true;
+}
+
 static void read_verdict(void)
 {
     struct strbuf answer = {0};
@@ -77,10 +86,8 @@ bool folder_copies_check(void)
         return true;
     if (verdict.is_asked && poll(&(struct pollfd){.fd = client.fd, .events = POLLIN}, 1, 0) > 0)
         read_verdict();
-    if (!verdict.is_asked && failures.length == 0 && clock_monotonic_ms() >= verdict.due_ms) {
-        folder_client_send(&client, "judge");
-        verdict.is_asked = true;
-    }
+    if (!verdict.is_asked && failures.length == 0 && clock_monotonic_ms() >= verdict.due_ms)
+        ask_verdict();
     return !*shared_files_fault() && failures.length == 0;
 }
 
@@ -88,8 +95,7 @@ static void ask_uses(struct strbuf *error)
 {
     read_verdict();
     if (client.pid && failures.length == 0) {
-        folder_client_send(&client, "judge");
-        verdict.is_asked = true;
+        ask_verdict();
         read_verdict();
     }
     if (*shared_files_fault())
@@ -232,6 +238,8 @@ bool folder_copies_open(struct launch *launch)
         return false;
     if (!needs_service)
         return true;
+    served = launch;
+    launch->started_count = 0;
     job_files = saver_files(launch->saver);
     detach_tell_backups();
     detach_lock_folder(false);
@@ -288,15 +296,16 @@ static bool were_members_killed(const struct launch *launch, int status)
 
 bool folder_copies_close(struct launch *launch, int status)
 {
-    char request[16];
+    char request[32];
     struct strbuf answer = {0};
     if (!client.pid)
         return true;
     if (!launch->is_cut_off)
         read_verdict();
     detach_lock_folder(true);
-    str_format(request, sizeof(request), "%s%s",
-               were_members_killed(launch, status) ? "abort" : "end", launch->has_loss ? "" : " *");
+    str_format(request, sizeof(request), "%s %s=%zu",
+               were_members_killed(launch, status) ? "abort" : "end", launch->has_loss ? "" : "*",
+               launch->started_count);
     const bool is_whole = !launch->is_cut_off && tell_results(launch, &answer) &&
                           folder_client_ask(&client, request, &answer);
     if (!launch->is_cut_off)

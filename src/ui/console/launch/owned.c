@@ -39,6 +39,7 @@ static struct owned_task *task_of(struct owned *owned, int tid)
     if (task && !task->tid) {
         *task = (struct owned_task){.tid = tid, .index = -1};
         owned->living++;
+        owned->launch->started_count++;
         map_put_flags(&owned->launch->used_hosts, (uint32_t)pvm_tidtohost(tid), 1);
         if (tid_is_node((uint32_t)tid))
             map_put_flags(&owned->launch->node_hosts, (uint32_t)pvm_tidtohost(tid), 1);
