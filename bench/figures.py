@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Chooses the figures that the manual shows to users, and writes all of them from one run.
 
-    bench/run build --page          # measures and prints them
-    bench/run build --write-docs    # the same, into docs/performance.md, docs/mpp.md and README.md
+    bench/run build --page          # measures and prints them, among many more
+    bench/run build --write-docs    # the same, and writes them to docs/performance.md and README.md
     bench/run build --only mpi_host mpi_hosts --write-docs    # the tables of MPI programs
 
 A row is a Goal without a limit. No other code writes figures, so each table has one commit.
@@ -86,10 +86,12 @@ LONG_SUM = row("a sum of 1 MiB on 4 hosts with fast links, which only PVM encryp
                "us", OPEN_MPI)
 START = row("starting and ending a program of 50 processes", "job", "ms", OPEN_MPI, "ms")
 HOSTS = row("adding 60 hosts, all on this computer", "grow_hosts", "ms", unit="ms")
+DIRECT = [row("8 B on a direct route", "net_direct", "small", (FLOOR,)),
+          row("a stream on a direct route", "net_direct", "stream", (FLOOR,), "MB/s")]
 
 Table = Mapping[str, Sequence[Goal]]  # by heading
 
-PERFORMANCE: Table = {
+SURVEY: Table = {
     "Many jobs": (
         *JOBS,
         beside("their rate while `pvm runs` watches", "short_jobs", "watched", "unwatched", "ours",
@@ -112,8 +114,7 @@ PERFORMANCE: Table = {
             "us", OPEN_MPI),
         row("the same with `pvm_allreduce`", "cg@host", "us", OPEN_MPI)),
     "Between hosts": (
-        row("8 B on a direct route", "net_direct", "small", (FLOOR,)),
-        row("a stream on a direct route", "net_direct", "stream", (FLOOR,), "MB/s"),
+        *DIRECT,
         beside("a stream with a round trip of 20 ms", "long_lines", "ours default20", "plain TCP",
                "peer default20", "MB/s"),
         beside("the same where only ssh passes", "long_lines", "ours ssh20", "`ssh cat`",
@@ -132,22 +133,27 @@ PERFORMANCE: Table = {
             unit="s"),
         row("adding a host that only ssh reaches", "long_lines", "add", unit="s"),
         HOSTS),
+    "Under Slurm": (
+        beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
+               "MB/s"),
+        in_batch("a batch job, until the first message", "first"),
+        in_batch("the whole job", "whole"), in_batch("lost with a node", "lost")),
 }
+# The manual shows a few rows of the survey. Keep the worst losses among them.
+PERFORMANCE: Table = {"Many jobs": (JOBS[0],), "Python": (CALLS,), "One computer": (SMALL,),
+                      "Between hosts": (*DIRECT, LONG_SUM, SOLVERS[0]), "Starting": (START,)}
 # README shows at most five rows, rounded to two digits. Each title must make sense on its own.
 HEADLINES: Table = {"": (JOBS[0], CALLS)}
 MPI_PLACES = dict(zip(("one host", "two hosts"), same_binary.TOPICS))
+MPI_TITLES = {
+    "one host": ("allreduce of 8 B", "LAMMPS, 4,000 atoms", "start and end of a trivial program"),
+    "two hosts": ("broadcast of 1 MiB", "allreduce of 1 MiB", "LAMMPS, 4,000 atoms")}
 MPI_HEADLINES = (("allreduce of 8 B", "one host"), ("allreduce of 1 MiB", "two hosts"),
                  ("start and end of a trivial program", "one host"))
 # By file and section.
 TABLES: dict[tuple[str, str], Table] = {
     ("docs/performance.md", "figures"): PERFORMANCE,
     ("README.md", "figures"): HEADLINES,
-    ("docs/mpp.md", "streams"): {"": (
-        beside("200 MB through standard input and output", "streams", "ours", "srun", "srun",
-               "MB/s"),)},
-    ("docs/mpp.md", "batch"): {"": (
-        in_batch("until the first message", "first"), in_batch("the whole run", "whole"),
-        in_batch("lost with a node", "lost"))},
 }
 SIZES = row("NetPIPE", "netpipe", "4096", MPIS)
 PROGRAMS: Table = {
@@ -156,7 +162,7 @@ PROGRAMS: Table = {
         for kernel in ("oldcg", "cg", "oldsum", "halo", "halobarrier", "oldtranspose", "farm")]
     for place in ("host", "8", "8slow", "8far")}
 
-ROWS = [SIZES, *(goal for table in (*TABLES.values(), PROGRAMS) for rows in table.values()
+ROWS = [SIZES, *(goal for table in (SURVEY, PROGRAMS) for rows in table.values()
                  for goal in rows)]
 # The floors are for goals. Here they run only as the peer of a row.
 MEASURES = [dataclasses.replace(measure, floor="")
@@ -229,7 +235,7 @@ def crowded_note(lines: Sequence[str]) -> list[str]:
 
 def text(results: Results) -> str:
     lines = [page.describe(results)]
-    for table in (*TABLES.values(), PROGRAMS):
+    for table in (SURVEY, PROGRAMS):
         lines += ["", *page.text_table([[cell.replace("**", "") for cell in one]
                                         for one in rows_of(table, results)])]
     lines += crowded_note(lines)
@@ -248,37 +254,40 @@ def plots(results: Results) -> dict[str, tuple[str, str]]:
 
 # ---- the same MPI binary ----
 
+def mpi_goal(title: str, place: str) -> Goal:
+    return next(goal for goal in MPI_PLACES[place].goals if goal.title == title and goal.limit)
+
+
 def mpi_row(goal: Goal, samples: Samples, has_cipher: bool) -> list[str]:
-    """The ratio is to Open MPI alone. In a range of sizes, the row shows the worst for its goal."""
+    """The ratio is to Open MPI alone."""
     judged = result_of(goal, samples)
     if not judged:
         raise SystemExit(f"--write-docs: figures of {goal.key} are missing; see above")
-    metric, title = judged.metric, goal.title
-    if isinstance(goal.metric, range):
-        title += f" (worst at {goals.size_name(int(metric))})"
+    metric = judged.metric
     result = goals.judge_metric(dataclasses.replace(goal, plus=None), metric, samples)
     others = [samples[goal.key][metric].get(same_binary.MPICH, ())]
     if has_cipher:
         others.append(goals.series_of(same_binary.CIPHER, metric, samples))
     peer = result.other[0] if result.other else 0
-    return [title, number(result.ours, goal.unit), number(peer, goal.unit),
+    return [goal.title, number(result.ours, goal.unit), number(peer, goal.unit),
             report.ratio(result.ours / peer), report.spread(result),
             *(number(goals.median(series), goal.unit) if series else "" for series in others)]
 
 
 def mpi_tables(samples: Samples) -> Iterator[str]:
-    for place, topic in MPI_PLACES.items():
-        extra = ["cipher"] if any(goal.plus for goal in topic.goals) else []
+    for place, titles in MPI_TITLES.items():
+        rows = [mpi_goal(title, place) for title in titles]
+        extra = ["cipher"] if any(goal.plus for goal in rows) else []
         yield ""
         yield from page.markdown_table([
             [place, "PVM", "Open MPI", "ratio", "spread", "MPICH", *extra],
-            *(mpi_row(goal, samples, bool(extra)) for goal in topic.goals if goal.limit)])
+            *(mpi_row(goal, samples, bool(extra)) for goal in rows)])
 
 
 def mpi_headlines(samples: Samples) -> Iterator[list[str]]:
     yield ["the same MPI binary", "PVM", "compared with"]
     for title, place in MPI_HEADLINES:
-        goal = next(goal for goal in MPI_PLACES[place].goals if goal.title == title and goal.limit)
+        goal = mpi_goal(title, place)
         yield cells(dataclasses.replace(goal, title=f"{title} on {place}", plus=None), samples,
                     rounded)[:3]
 

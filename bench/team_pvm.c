@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Implements team.h with PVM, without options. With BENCH_TEAM it is a team, as docs/porting.md
+ * Implements team.h with PVM, without options. With BENCH_TEAM it is a team, as pvm-porting(7)
  * teaches. A task that the user starts spawns the others, from its own host on, and they follow the
  * book of PVM 3.4: the default encoding, and a group that stays open.
  */

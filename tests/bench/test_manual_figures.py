@@ -86,12 +86,12 @@ def test_the_tables_of_mpi_programs_are_written_alone(root):
     written = texts(root)
     for name, text in texts(SOURCE).items():
         assert re.sub(MPI_SECTION, "", text) == re.sub(MPI_SECTION, "", written[name]), name
-    for cipher in "", " 5 µs |":
-        row = f"| alltoall of 1 MiB | 3 µs | 2 µs | 1.50 |  | 2 µs |{cipher}\n"
+    for title, cipher in ("allreduce of 8 B", ""), ("broadcast of 1 MiB", " 5 µs |"):
+        row = f"| {title} | 3 µs | 2 µs | 1.50 |  | 2 µs |{cipher}\n"
         assert row in written["docs/performance.md"]
     assert "| allreduce of 1 MiB on two hosts | 3 µs | 2 µs, Open MPI |\n" in written["README.md"]
-    del samples["mpi_hpl_hosts"]
-    with pytest.raises(SystemExit, match="mpi_hpl_hosts"):
+    del samples["mpi_lammps_hosts"]
+    with pytest.raises(SystemExit, match="mpi_lammps_hosts"):
         figures.write_mpi(results, root)
     assert texts(root) == written
 
@@ -108,10 +108,13 @@ def test_a_time_is_marked_if_its_tasks_outnumber_the_cores(root, cores, marked):
     results["machine"]["cores"] = cores
     figures.write(results, root)
     written = texts(root)
+    printed = [row[0] for row in figures.rows_of(figures.SURVEY, results)]
     for goal in (figures.SMALL, figures.LONG_SUM, figures.START, figures.TEAM,
                  *figures.TEAM_COUNTS):
+        assert (f"{goal.title} †" in printed) == (goal in marked)
+    for goal in figures.SMALL, figures.LONG_SUM, figures.START:
         assert (f"| {goal.title} † |" in written["docs/performance.md"]) == (goal in marked)
-    assert figures.CROWDED_NOTE in written["docs/performance.md"] or not marked
+    assert (figures.CROWDED_NOTE in written["docs/performance.md"]) == (figures.START in marked)
 
 
 def test_empty_jobs_have_one_rate_although_each_peer_has_another_median_round():

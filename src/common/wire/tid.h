@@ -2,7 +2,7 @@
 /*
  * Task ids (CST-1): bit 31 a daemon, bit 30 a group, 12 bits host number, 18 bits local number. Of
  * these bit 17 says that the task is on a compute node of a multiprocessor: then three bits are its
- * place there and 14 its node (docs/mpp.md). Library and daemon both decide by this file.
+ * place there and 14 its node (pvm-mpp(7)). Library and daemon both decide by this file.
  */
 #ifndef WIRE_TID_H
 #define WIRE_TID_H

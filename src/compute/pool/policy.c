@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The placement policies: the CM-5's partition, the iPSC/860's cube, the Paragon's default
- * partition, and `nodes` and `parts` for today's clusters. docs/mpp.md compares them. */
+ * partition, and `nodes` and `parts` for today's clusters. pvm-mpp(7) compares them. */
 #include "pool/pool.h"
 
 #include "base/each.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The compute nodes of one host and the placement of tasks on them (docs/mpp.md).
+/* The compute nodes of one host and the placement of tasks on them (pvm-mpp(7)).
  *
  * A pool has numbered nodes. A node is "away" until the scheduler grants it as part of an
  * allocation. A task occupies a place on a node. A node has one for each processor, at least eight.

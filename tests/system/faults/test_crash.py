@@ -2,7 +2,7 @@
 """Eight real hosts: everybody who asked is told that a daemon was killed, that one is silent, that
 a task has ended; the master's too. A kill is told without waiting for silence.
 
-The full measure of docs/reliability.md has PVM_TEST_KILLS=20 PVM_TEST_STOPS=5
+The full measure of docs/dev/reliability.md has PVM_TEST_KILLS=20 PVM_TEST_STOPS=5
 PVM_TEST_DEAD_AFTERS=5,1 and pytest's -s. Times are from the signal to the notice in the task.
 """
 import os

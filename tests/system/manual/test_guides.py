@@ -113,7 +113,7 @@ def test_readme_prints_nothing_else_if_the_hosts_have_separate_homes(vm, prefix)
 def test_the_calls_that_the_guides_name_exist():
     declared = {call for header in SOURCE.glob("include/*.h")
                 for call in re.findall(r"\bpvm_\w+", header.read_text())}
-    named = {call for page in ("tutorial", "teams", "faults", "porting", "troubleshooting")
+    named = {call for page in ("tutorial", "teams", "faults", "troubleshooting")
              for call in re.findall(r"`(pvm_\w+)`", (SOURCE / f"docs/{page}.md").read_text())}
     assert not named - declared
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A multiprocessor as one host: the daemon runs on its service node and tasks run on its compute
- * nodes (docs/mpp.md). The pool (pool/pool.h) chooses the node of each task. This file requests
+ * nodes (pvm-mpp(7)). The pool (pool/pool.h) chooses the node of each task. This file requests
  * nodes from the shell, lets spawns wait for them in order of arrival, and returns nodes.
  *
  * A spawn waits in the scheduler's queue only if it cannot start otherwise and no task runs on the

@@ -11,7 +11,7 @@
 
 enum { CONFIG_ERROR_BYTES = 1024, CONFIG_FABRIC_BYTES = 256 };
 
-/* Compute nodes of this host: docs/mpp.md. */
+/* Compute nodes of this host: pvm-mpp(7). */
 struct pool_settings {
     const char *provider; /* "local", "slurm", "command"; NULL = an ordinary host */
     const struct pool_policy *policy;
