@@ -36,7 +36,8 @@ mpi_rpaths = {'build_rpath': '$ORIGIN:$ORIGIN/../..', 'install_rpath': '$ORIGIN:
 mpi_core_sources = [mpi_runtime_sources, mpi_fileio_sources, mpi_window_sources, mpi_calls_sources,
                     mpi_abi_sources, api_h]
 mpi_core_options = mpi_rpaths + {
-  'link_whole': mpi_op_lib, 'dependencies': [pvm3_dep, settings_dep, system_dep, wire_dep],
+  'link_whole': mpi_op_lib,
+  'dependencies': [pvm3_dep, settings_dep, system_dep, wire_dep, cc.find_library('m')],
   'c_args': os_args + lto_args + load_args, 'gnu_symbol_visibility': 'hidden',
   'link_args': lto_args + ['-Wl,--exclude-libs,ALL', '-Wl,--disable-new-dtags'],
   'install': true, 'install_dir': mpi_dir}

@@ -39,7 +39,7 @@ struct pvmi_packet_wait {
 int pvmi_packet_send(int tid, int channel, int tag, uint32_t mark, const void *bytes,
                      size_t length);
 /* Takes the next packet of |tid|, or with -1 of any task. With a NULL |wait| it only polls. Returns
- * 1, 0 if the poll found none, or an error. */
+ * 1, 0 if the poll found none or the helper was interrupted, or an error. */
 int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
                         struct pvmi_packet *packet);
 /* Polls the shared memory of |tid| for a few microseconds. If its next packet has |tag| and |mark|
@@ -50,5 +50,11 @@ long pvmi_packet_take(int tid, int channel, int tag, uint32_t mark, void *memory
 const void *pvmi_packet_piece(struct pvmi_packet *packet, size_t *length);
 /* Frees a held body. */
 void pvmi_packet_free(struct pvmi_packet *packet);
+
+/* Makes the calling thread the *helper*, which moves packets only while the program is outside of
+ * MPI. It never spins or runs message handlers, and does not count as a thread of the program. */
+void pvmi_packet_become_helper(void);
+/* Ends the helper's present wait for a packet, or else its next one. */
+void pvmi_packet_interrupt_helper(void);
 
 #endif

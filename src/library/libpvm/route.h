@@ -86,7 +86,8 @@ void routes_consider_moving(void);
 /* Could a route write a body straight into a buffer of |room| bytes? */
 bool routes_can_fill(size_t room);
 /* Between these two calls a long message for |want| may be written to want->memory. The second may
- * wait up to 50 ms for the fabric to finish writing. */
+ * wait up to 50 ms for the fabric to finish writing. |want| is NULL if another thread could take
+ * the message, or poll meanwhile. */
 void routes_post(const struct want *want);
 void routes_reclaim(void);
 /* Makes the next flush free the memory of the parts that are lent (pvmi_group_flush()). */

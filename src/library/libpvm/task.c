@@ -277,7 +277,7 @@ static int after_sleep(int ready, uint64_t began)
     int status = push_to_daemon();
     if (status >= 0)
         status = task_pump();
-    if (ready > 0)
+    if (ready > 0 && !lock_is_helper())
         wait_learn(began);
     return status;
 }
@@ -347,7 +347,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     /* A signal handler may poll during the spin. It must not receive into this call's buffer. */
     const struct want *posted = routes.posted;
     routes.posted = NULL;
-    const bool has_spun = routes_can_spin() && !wants_write && busy_wait(want);
+    const bool has_spun = routes_can_spin() && !wants_write && !lock_is_helper() && busy_wait(want);
     routes.posted = posted;
     if (has_spun)
         return after_spin(want->tid);

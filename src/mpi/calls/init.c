@@ -7,6 +7,7 @@
 #include "datatype/op.h"
 #include "fileio/file.h"
 #include "runtime/attributes.h"
+#include "runtime/background.h"
 #include "runtime/collective.h"
 #include "runtime/connections.h"
 #include "runtime/library.h"
@@ -37,7 +38,8 @@ int api_init_thread(int *argc, char ***argv, int required, int *provided)
     spawn_meet_parents();
     main_thread = pthread_self();
     *provided = thread_level = required;
-    library.has_lock = required == MPI_THREAD_MULTIPLE;
+    if (required == MPI_THREAD_MULTIPLE)
+        library_allow_threads();
     library.phase = LIBRARY_RUNNING;
     return MPI_SUCCESS;
 }
@@ -56,6 +58,7 @@ int api_finalize(void)
     library.call = "MPI_Finalize";
     connections_close();
     TRY(api_barrier(&comm_world));
+    background_stop();
     service_stop();
     fileio_finalize();
     library.phase = LIBRARY_FINALIZED;

@@ -2,6 +2,7 @@
 /* Probes, and the receives of matched probes. */
 #include "calls/api.h"
 #include "calls/arguments.h"
+#include "runtime/background.h"
 #include "runtime/progress.h"
 #include "runtime/request.h"
 #include "runtime/status.h"
@@ -65,8 +66,8 @@ int api_mprobe(int source, int tag, struct comm *comm, struct message **message,
     return api_improbe(source, tag, comm, NULL, message, status);
 }
 
-int api_imrecv(void *items, MPI_Count count, struct datatype *type, struct message **message,
-               struct request **request)
+static int start_matched(void *items, MPI_Count count, struct datatype *type,
+                         struct message **message, struct request **request)
 {
     if (!*message)
         return FAIL(MPI_ERR_REQUEST, "the message is null");
@@ -83,10 +84,19 @@ int api_imrecv(void *items, MPI_Count count, struct datatype *type, struct messa
     return MPI_SUCCESS;
 }
 
+int api_imrecv(void *items, MPI_Count count, struct datatype *type, struct message **message,
+               struct request **request)
+{
+    TRY(start_matched(items, count, type, message, request));
+    if (background_suits(&(*request)->transfer))
+        request_overlap(*request);
+    return MPI_SUCCESS;
+}
+
 int api_mrecv(void *items, MPI_Count count, struct datatype *type, struct message **message,
               MPI_Status *status)
 {
     struct request *request;
-    TRY(api_imrecv(items, count, type, message, &request));
+    TRY(start_matched(items, count, type, message, &request));
     return api_wait(&request, status);
 }

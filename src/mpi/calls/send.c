@@ -3,6 +3,7 @@
 #include "base/mem.h"
 #include "calls/api.h"
 #include "calls/arguments.h"
+#include "runtime/background.h"
 #include "runtime/buffered.h"
 #include "runtime/library.h"
 #include "runtime/collective.h"
@@ -146,6 +147,8 @@ static int start_request(struct request *request)
     request_begin(request);
     const int error = posting_start(&request->posting, &request->transfer, request_transfer_done);
     request->is_active = error == MPI_SUCCESS;
+    if (background_suits(&request->transfer))
+        request_overlap(request);
     return error;
 }
 
@@ -246,6 +249,8 @@ static int start_exchange(struct posting out, const struct posting *in, bool rep
     request_begin(*request);
     posting_start(&out, &exchange->send, end_send);
     posting_start(in, &exchange->receive, end_receive);
+    if (background_suits(&exchange->send) || background_suits(&exchange->receive))
+        request_overlap(*request);
     end_transfer(exchange);
     return MPI_SUCCESS;
 }

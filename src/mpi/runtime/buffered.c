@@ -3,6 +3,7 @@
 #include "runtime/buffered.h"
 
 #include "base/mem.h"
+#include "runtime/background.h"
 #include "runtime/error.h"
 #include "runtime/progress.h"
 #include "runtime/world.h"
@@ -21,12 +22,22 @@ static void free_copy(struct transfer *copy)
     mem_free(copy);
 }
 
+static void free_far_copy(struct transfer *copy)
+{
+    background_end();
+    free_copy(copy);
+}
+
 static void offer_copy(const struct transfer *send)
 {
     struct transfer *copy = world_alloc(sizeof(*copy) + send->bytes);
     datatype_pack(send->type, send->items, 0, copy + 1, send->bytes);
     transfer_init(copy, send->entry.envelope, copy + 1, send->bytes, datatype_byte());
     copy->on_done = free_copy;
+    if (background_suits(copy)) {
+        copy->on_done = free_far_copy;
+        background_begin();
+    }
     message_offer(copy);
 }
 

@@ -16,6 +16,8 @@
 #include "runtime/world.h"
 #include "schedule/reduction.h"
 
+#include <fenv.h>
+
 enum { REMEMBERED_CALLS = 8, REMEMBERED_BYTES_MAX = 4096 };
 
 struct collective;
@@ -39,6 +41,7 @@ struct collective {
     size_t oldest;          /* no earlier step is unfinished */
     size_t sends, receives; /* under way */
     bool is_advancing;
+    fenv_t arithmetic;        /* the rounding mode, with which the background reduces too */
     struct transfer mismatch; /* has the sizes of a block that did not fit */
 };
 
@@ -278,12 +281,28 @@ static bool is_finished(const struct collective *call)
     return call->next == call->schedule.count && call->sends == 0 && call->receives == 0;
 }
 
-static void advance(struct collective *call)
+static bool may_begin_step(struct collective *call)
 {
     const struct schedule *schedule = &call->schedule;
+    if (call->next == schedule->count)
+        return false;
+    const enum step_kind kind = schedule->steps[call->next].kind;
+    if (call->receives > 0)
+        return kind == STEP_RECEIVE;
+    if (kind != STEP_REDUCE || !progress_is_in_background())
+        return true;
+    if (schedule->op->invoke || !call->request->is_in_background) {
+        progress_leave_to_program(&call->chore);
+        return false;
+    }
+    fesetenv(&call->arithmetic);
+    return true;
+}
+
+static void advance(struct collective *call)
+{
     call->is_advancing = true;
-    while (call->next < schedule->count &&
-           (call->receives == 0 || schedule->steps[call->next].kind == STEP_RECEIVE))
+    while (may_begin_step(call))
         begin_step(call, call->next++);
     call->is_advancing = false;
     struct request *request = call->request;
@@ -342,6 +361,32 @@ static void rewind_call(struct collective *call)
     call->mismatch.length = call->mismatch.bytes = 0;
 }
 
+/* A rank whose own steps stay within its computer counts too, since the others depend on it. */
+static bool suits_background(const struct collective *call)
+{
+    size_t sent = 0, received = 0;
+    if (call->comm->line.sites == 1 && !(comm_is_inter(call->comm) && port_spans_computers()))
+        return false;
+    ARRAY_EACH(step, call->schedule.steps, call->schedule.count) {
+        if (step->kind == STEP_RECEIVE)
+            received += region_bytes(step->to);
+        else if (step->kind == STEP_SEND || step->kind == STEP_SEND_COPY)
+            sent += region_bytes(step->to);
+    }
+    return MAX_OF(sent, received) > MESSAGE_EAGER_BYTES;
+}
+
+static NOINLINE void start_nonblocking(struct collective *call, struct request *request)
+{
+    call->request = request;
+    request_begin(request);
+    if (suits_background(call)) {
+        fegetenv(&call->arithmetic);
+        request_overlap(request);
+    }
+    resume(&call->chore);
+}
+
 /* ---- persistent calls ---- */
 
 struct request collective_to_persist;
@@ -375,9 +420,7 @@ void collective_start(struct request *request)
 {
     struct collective *call = request->hooks->state;
     rewind_call(call);
-    call->request = request;
-    request_begin(request);
-    resume(&call->chore);
+    start_nonblocking(call, request);
 }
 
 /* ---- all calls ---- */
@@ -399,10 +442,8 @@ FLATTEN int collective_run(struct schedule *schedule, struct request **request)
     rewind_call(call);
     if (request) {
         *request = request_new(&(struct posting){.kind = REQUEST_COLLECTIVE, .comm = call->comm});
-        call->request = *request;
-        request_begin(*request);
         hold_objects(call);
-        resume(&call->chore);
+        start_nonblocking(call, *request);
         return MPI_SUCCESS;
     }
     if (library.has_lock)

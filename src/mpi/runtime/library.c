@@ -10,17 +10,40 @@ static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t news = PTHREAD_COND_INITIALIZER;
 static _Thread_local unsigned depth;
 
+void library_allow_threads(void)
+{
+    library.has_lock = true;
+    gate_watch_always();
+}
+
 void library_take_lock(void)
 {
-    if (depth++ == 0)
+    if (depth++ > 0)
+        return;
+    gate_enter();
+    if (library.has_lock)
         pthread_mutex_lock(&mutex);
 }
 
 /* The call that introduces the lock has not taken it. */
 void library_drop_lock(void)
 {
-    if (depth > 0 && --depth == 0)
-        pthread_mutex_unlock(&mutex);
+    if (depth == 0) {
+        library.unwatched--;
+    } else if (--depth == 0) {
+        if (library.has_lock)
+            pthread_mutex_unlock(&mutex);
+        gate_leave();
+    }
+}
+
+bool library_pass_gate(void)
+{
+    if (depth == 0 && library.unwatched == 1) {
+        library.unwatched = 0;
+        library_take_lock();
+    }
+    return depth > 0;
 }
 
 struct library_pause library_pause(void)

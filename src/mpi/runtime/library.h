@@ -3,7 +3,7 @@
 #ifndef RUNTIME_LIBRARY_H
 #define RUNTIME_LIBRARY_H
 
-#include <stdbool.h>
+#include "runtime/gate.h"
 
 enum library_phase { LIBRARY_NEW, LIBRARY_RUNNING, LIBRARY_FINALIZED };
 
@@ -11,12 +11,18 @@ struct library {
     enum library_phase phase;
     bool has_lock;    /* the program has asked for MPI_THREAD_MULTIPLE */
     const char *call; /* the name of the call that has the lock, which its entry point sets */
+    int unwatched;    /* the calls in progress that have not passed the gate */
 };
 
 extern struct library library;
 
+/* Lets several threads make calls from now on. */
+void library_allow_threads(void);
 void library_take_lock(void);
 void library_drop_lock(void);
+/* Makes the present call enter the gate, unless it has. That fails in a callback whose outer call
+ * has not, since the background could then run beside the rest of that call. */
+bool library_pass_gate(void);
 
 /* The state that a thread sets aside while it does not have the lock. */
 struct library_pause {
@@ -31,17 +37,22 @@ void library_resume(struct library_pause pause);
 void library_wait(void);
 void library_notify(void);
 
-/* The lock is recursive, since the program's callbacks may make calls. */
+/* Keeps out the background thread, and with |has_lock| the program's other threads. The lock is
+ * recursive, since the program's callbacks may make calls. */
 static inline void library_lock(void)
 {
-    if (library.has_lock)
+    if (gate_is_watched())
         library_take_lock();
+    else
+        library.unwatched++;
 }
 
 static inline void library_unlock(void)
 {
-    if (library.has_lock)
+    if (gate_is_watched())
         library_drop_lock();
+    else
+        library.unwatched--;
 }
 
 #endif

@@ -67,6 +67,7 @@ static char packed[DATA_BYTES];
 /* For messages_balance(): the credit that has returned less that which this process has returned,
  * and its offers less those that it has accepted. */
 static int64_t settled;
+static uint64_t granted_bytes;
 
 static void add_peer(void)
 {
@@ -208,6 +209,11 @@ static size_t wanted_bytes(const struct transfer *receive)
     return MIN_OF(receive->length, receive->bytes);
 }
 
+uint64_t messages_granted_bytes(void)
+{
+    return granted_bytes;
+}
+
 static void send_grant(int process, enum grant_end end, struct grant grant)
 {
     send_packet(process, PACKET_GRANT, end, &grant, sizeof(grant));
@@ -223,6 +229,7 @@ static void fill_window(int process)
                                     MIN_OF(left, (size_t)GRANT_BYTES)};
         receive->granted += grant.bytes;
         peer->in_flight += grant.bytes;
+        granted_bytes += grant.bytes;
         if (grant.bytes == left)
             list_move_back(&peer->granting, &receive->entry.link);
         send_grant(process, grant.bytes == left ? GRANT_IS_LAST : GRANT_CONTINUES, grant);
@@ -245,6 +252,7 @@ static void take_data(struct packet *packet)
     unpack_packet(receive, receive->received, packet);
     receive->received += bytes;
     peer->in_flight -= bytes;
+    granted_bytes += bytes;
     fill_window(packet->process);
     if (receive->received == wanted_bytes(receive)) {
         list_remove(&receive->entry.link);
@@ -461,7 +469,7 @@ NOINLINE void message_offer(struct transfer *send)
 {
     const struct envelope *envelope = &send->entry.envelope;
     struct offer offer = {0};
-    if (send->type->is_dense && port_computer(envelope->process) == port_computer(world.rank)) {
+    if (send->type->is_dense && !port_is_far(envelope->process)) {
         offer = own_proof;
         offer.bytes = send->items + send->type->true_lb;
     }
@@ -495,6 +503,7 @@ static void take_grant(struct packet *packet)
     struct grant grant;
     port_read(packet, &grant, sizeof(grant));
     struct transfer *send = grant.sender;
+    granted_bytes += grant.bytes;
     for (size_t done = 0, bytes; done < grant.bytes; done += bytes) {
         bytes = MIN_OF(grant.bytes - done, (size_t)DATA_BYTES);
         send_packet(packet->process, PACKET_DATA, 0, stream_at(send, grant.offset + done, bytes),

@@ -113,6 +113,9 @@ struct message *message_oldest(void);
  * all processes is 0 exactly if every message has been received. */
 int64_t messages_balance(void);
 
+/* Grows whenever this process grants bytes, or sends or receives granted ones. */
+uint64_t messages_granted_bytes(void);
+
 /* Handles a packet of PORT_MESSAGES. */
 void messages_input(struct packet *packet);
 /* Tells |wait| where the next bytes of |process| belong, if that is known. */

@@ -46,7 +46,7 @@ void order_open(int tag)
 static COLD void send_clock(struct order_lane *lane, int process)
 {
     lane->told[process] = record->version;
-    if (port_computer(process) == port_computer(world.rank) || !process_is_of_launch(process))
+    if (!port_is_far(process) || !process_is_of_launch(process))
         return;
     for (uint32_t site = 0; site < record->site_count; site++)
         lane->clock[site] = record->clock[site];

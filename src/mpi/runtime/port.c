@@ -27,7 +27,7 @@ void port_note_connected(const bool *is_connected)
         if (process >= world.size && !(is_connected && is_connected[process]))
             continue;
         count++;
-        if (port_computer(process) == port_computer(world.rank))
+        if (!port_is_far(process))
             neighbours++;
     }
     is_crowded = neighbours > 1 && pvmi_group_expect(neighbours);
@@ -42,6 +42,11 @@ int port_tid(int process)
 int port_computer(int process)
 {
     return process_at(process)->computer;
+}
+
+bool port_is_far(int process)
+{
+    return port_computer(process) != port_computer(world.rank);
 }
 
 bool port_is_crowded(void)

@@ -24,6 +24,7 @@ void port_note_connected(const bool *is_connected);
 int port_tid(int process);
 /* The lowest process on the computer of |process|. */
 int port_computer(int process);
+bool port_is_far(int process); /* on another computer */
 /* True if the ranks on this computer outnumber its processors. */
 bool port_is_crowded(void);
 bool port_spans_computers(void);
@@ -45,7 +46,8 @@ struct packet {
 };
 
 /* Takes the next packet of |process|, which may be PORT_ANY. With a NULL |wait| it only polls, and
- * returns false if there is none. The caller reads the packet to its end, or calls port_drop(). */
+ * returns false if there is none. So does a wait of the background thread that is interrupted. The
+ * caller reads the packet to its end, or calls port_drop(). */
 bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
                struct packet *packet);
 /* As pvmi_packet_take(). */

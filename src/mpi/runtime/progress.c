@@ -15,6 +15,8 @@ enum { POLLS_PER_YIELD = 256 };
 enum { NAP_NS = 100000, NAPS_PER_DOZE = 100 };
 
 static struct list chores = {&chores, &chores};
+static struct list left_chores = {&left_chores, &left_chores};
+static bool is_in_background;
 static bool is_listening; /* a thread waits at the port */
 static bool is_woken;     /* and a packet is on its way to end that */
 
@@ -33,12 +35,41 @@ static void run_chores(void)
     }
 }
 
+static void follow_up(void)
+{
+    run_chores();
+    if (library.has_lock && !gate_has_one_caller())
+        library_notify();
+}
+
 static void handle(struct packet *packet)
 {
     messages_input(packet);
-    run_chores();
-    if (library.has_lock)
-        library_notify();
+    follow_up();
+}
+
+void progress_in_background(bool (*may_go_on)(void))
+{
+    const struct pvmi_packet_wait idle = {.tid = -1, .tag = -1, .is_idle = true};
+    struct packet packet;
+    is_in_background = true;
+    while (may_go_on()) {
+        if (port_take(PORT_ANY, PORT_MESSAGES, &idle, &packet))
+            handle(&packet);
+    }
+    is_in_background = false;
+    while (!list_is_empty(&left_chores))
+        list_move_back(&chores, left_chores.next);
+}
+
+bool progress_is_in_background(void)
+{
+    return is_in_background;
+}
+
+void progress_leave_to_program(struct chore *chore)
+{
+    list_move_back(&left_chores, &chore->link);
 }
 
 static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
@@ -58,6 +89,10 @@ static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
 
 static NOINLINE void wait_for_packet(const struct envelope *awaited, size_t copied_bytes)
 {
+    if (!list_is_empty(&chores)) {
+        follow_up();
+        return;
+    }
     struct pvmi_packet_wait wait = {.tid = -1,
                                     .rank = world.rank,
                                     .peer = -1,
@@ -88,12 +123,18 @@ void progress_wait(const struct envelope *awaited)
     wait_for_packet(awaited, 0);
 }
 
-/* Among more ranks than processors, a second poll would only delay the sender. */
+/* Among more ranks than processors, a second poll would only delay the sender. Another thread may
+ * be waiting at the port, or for the lock. */
+static bool may_poll_for_sender(void)
+{
+    return !port_is_crowded() && (!library.has_lock || gate_has_one_caller());
+}
+
 void progress_await(struct transfer *transfer)
 {
     if (!transfer->is_posted)
         wait_for_packet(&transfer->entry.envelope, transfer->bytes);
-    else if (!library.has_lock && !port_is_crowded() && message_take_at_once(transfer))
+    else if (may_poll_for_sender() && message_take_at_once(transfer))
         run_chores();
     else
         wait_for_packet(&transfer->entry.envelope, 0);
@@ -108,6 +149,8 @@ void progress_finish(struct transfer *transfer)
 NOINLINE void progress_poll(void)
 {
     struct packet packet;
+    if (!list_is_empty(&chores))
+        follow_up();
     while (!is_listening && !world.is_alone && port_take(PORT_ANY, PORT_MESSAGES, NULL, &packet))
         handle(&packet);
 }

@@ -18,6 +18,12 @@ struct chore {
 };
 
 void progress_defer(struct chore *chore);
+/* Handles packets in a turn of the background thread, and waits for more while it |may_go_on|. */
+void progress_in_background(bool (*may_go_on)(void));
+/* True during that call. */
+bool progress_is_in_background(void);
+/* Keeps a |chore| that the background must not do for the program's next wait or poll. */
+void progress_leave_to_program(struct chore *chore);
 /* Waits until something may have changed. |awaited| says what is expected, and may be NULL. */
 void progress_wait(const struct envelope *awaited);
 /* The same for a transfer that is under way. */

@@ -4,6 +4,7 @@
 
 #include "base/hints.h"
 #include "base/mem.h"
+#include "runtime/background.h"
 #include "runtime/buffered.h"
 #include "runtime/error.h"
 #include "runtime/progress.h"
@@ -147,6 +148,7 @@ struct request *request_new(const struct posting *posting)
     object_init(&request->object, OBJECT_REQUEST);
     request->posting = *posting;
     request->is_persistent = request->is_active = request->is_complete = false;
+    request->is_in_background = false;
     request->hooks = NULL;
     request->stages = NULL;
     transfer_init(&request->transfer, (struct envelope){CONTEXT_COLLECTIVE, MATCH_ANY, MATCH_ANY},
@@ -166,9 +168,19 @@ void request_begin(struct request *request)
         stages_fill(request->stages);
 }
 
+void request_overlap(struct request *request)
+{
+    request->is_in_background = true;
+    background_begin();
+}
+
 void request_complete(struct request *request)
 {
     request->is_complete = true;
+    if (UNLIKELY(request->is_in_background)) {
+        request->is_in_background = false;
+        background_end();
+    }
     if (UNLIKELY(request->stages))
         stages_drain(request->stages);
     request_release(request);

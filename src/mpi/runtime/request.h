@@ -46,6 +46,7 @@ struct request {
     bool is_persistent;
     bool is_active;   /* it has been started, and the program has not learnt of its end */
     bool is_complete; /* then the transfer has the outcome */
+    bool is_in_background;
     struct transfer transfer;
     struct request_hooks *hooks;
     struct stage *stages; /* copies of Fortran's array sections, on which the operation works */
@@ -77,6 +78,8 @@ struct request *request_new(const struct posting *posting);
 /* Marks the request as under way. request_complete() must follow. */
 void request_begin(struct request *request);
 void request_complete(struct request *request);
+/* Has the background thread advance the operation, which is under way. */
+void request_overlap(struct request *request);
 /* The same as a transfer's |on_done|. */
 void request_transfer_done(struct transfer *transfer);
 /* Returns a request for an operation that has moved |bytes| already. */

@@ -3,10 +3,8 @@
 #include "runtime/service.h"
 
 #include "runtime/order.h"
+#include "runtime/thread.h"
 #include "runtime/world.h"
-
-#include <pthread.h>
-#include <signal.h>
 
 static pthread_t thread;
 static unsigned holders;
@@ -25,20 +23,10 @@ static void *run(void *unused)
     }
 }
 
-static int start_thread(void)
-{
-    sigset_t all, before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int error = pthread_create(&thread, nullptr, run, nullptr);
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return error;
-}
-
 int service_hold(enum service_kind kind, service_f *serve)
 {
     servers[kind] = serve;
-    const int error = holders == 0 ? start_thread() : 0;
+    const int error = holders == 0 ? thread_start(&thread, run) : 0;
     if (!error)
         holders++;
     return error;

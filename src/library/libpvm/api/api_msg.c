@@ -277,7 +277,7 @@ static NOINLINE int receive_by(const struct receive *call)
 /* The same, but a long body may arrive in the memory of the call. */
 static int receive_posted(const struct receive *call)
 {
-    routes_post(&call->want);
+    routes_post(LOCK_ALONE ? &call->want : NULL);
     const int status = receive_by(call);
     routes_reclaim();
     return status;
@@ -340,7 +340,7 @@ static int receive_into(struct want want, const struct timeval *timeout)
     /* A time limit that ends within a transfer of a direct route would cost that route. */
     const bool may_land = want.memory && !routes_have_direct();
     if (may_land)
-        routes_post(&want);
+        routes_post(LOCK_ALONE ? &want : NULL);
     int status = receive_fast(want.tid, want.tag, timeout_ns);
     if (status == 0)
         status = receive_by(

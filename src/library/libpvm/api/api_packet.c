@@ -14,6 +14,8 @@
 
 enum { POLLS_PER_PUMP = 64 }; /* a full poll also drops idle pairs from the ready set */
 
+static bool is_helper_interrupted;
+
 static int send_packet(int tid, int context, int tag, uint32_t mark, const void *bytes,
                        size_t length)
 {
@@ -97,6 +99,14 @@ static FLATTEN int poll_once(int tid, int context, struct pvmi_packet *packet)
     return status;
 }
 
+static bool take_interruption(void)
+{
+    if (!is_helper_interrupted || !lock_is_helper())
+        return false;
+    is_helper_interrupted = false;
+    return true;
+}
+
 /* Looks in the queue, in shared memory and on all routes, in this order, and then waits. */
 static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_packet_wait *wait,
                                     struct pvmi_packet *packet)
@@ -115,7 +125,8 @@ static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_pack
                               .tag = wait->tag,
                               .is_idle = wait->is_idle,
                               .context = (int)packet_wait_encode(shown)};
-    while (status == 0 && (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
+    while (status == 0 && !take_interruption() &&
+           (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
         status = take_queued(tid, context, packet);
     want_end();
     return status;
@@ -131,7 +142,7 @@ static NOINLINE int receive_posted(int tid, int context, const struct pvmi_packe
                                 .memory_bytes = wait->memory_bytes,
                                 .context = context};
     const int former = task_set_context(context);
-    routes_post(&posted);
+    routes_post(lock_has_one_user() ? &posted : NULL);
     const int status = search_and_wait(tid, context, wait, packet);
     routes_reclaim();
     task_set_context(former);
@@ -184,5 +195,20 @@ void pvmi_packet_free(struct pvmi_packet *packet)
     lock_enter();
     msg_destroy(packet->held);
     packet->held = NULL;
+    lock_leave();
+}
+
+void pvmi_packet_become_helper(void)
+{
+    lock_enter();
+    lock_become_helper();
+    lock_leave();
+}
+
+void pvmi_packet_interrupt_helper(void)
+{
+    lock_enter();
+    is_helper_interrupted = true;
+    lock_wake_all();
     lock_leave();
 }

@@ -50,10 +50,12 @@ static struct {
     bool is_fork_held; /* by lock_fork_prepare() */
     pthread_key_t leaving; /* its destructor runs when a thread ends */
     bool has_leaving;
+    bool has_helper;
 } lock = {.sleepers = {&lock.sleepers, &lock.sleepers}, .kick = {-1, -1}};
 
 static struct lock_thread main_thread = {.is_main = true, .id = MAIN_ID};
 static _Atomic uint32_t last_id = MAIN_ID;
+static _Atomic unsigned other_threads; /* that have made a call, and not ended */
 static _Thread_local struct lock_thread other_thread;
 static _Thread_local struct lock_thread *this_thread; /* NULL = not seen yet */
 
@@ -62,6 +64,7 @@ static _Thread_local struct lock_thread *this_thread; /* NULL = not seen yet */
 static struct lock_thread *thread_register(void)
 {
     this_thread = &other_thread;
+    other_threads++;
     do
         other_thread.id = (atomic_fetch_add(&last_id, 1) + 1) & LATCH_OWNER_MAX;
     while (other_thread.id <= MAIN_ID);
@@ -75,6 +78,21 @@ struct lock_thread *lock_thread(void)
     if (LOCK_ALONE)
         return &main_thread;
     return this_thread ? this_thread : thread_register();
+}
+
+void lock_become_helper(void)
+{
+    lock_thread()->is_helper = lock.has_helper = true;
+}
+
+bool lock_has_helper(void)
+{
+    return lock.has_helper;
+}
+
+bool lock_has_one_user(void)
+{
+    return LOCK_ALONE || (lock.has_helper && other_threads == 1);
 }
 
 /* Selects the calling thread in the client. A new thread starts in the main thread's context. */
@@ -222,6 +240,8 @@ static void thread_leave(void *argument)
         if (lock.client)
             client_thread_end(lock.client, &thread->client);
         retire_lists(thread);
+        lock.has_helper &= !thread->is_helper;
+        other_threads--;
         lock_leave();
     }
     for (size_t i = 0; i < LOCK_RESULTS; i++)
@@ -396,6 +416,8 @@ static void lock_forked(void)
     latch_init(&lock.latch);
     lock_inside.depth = 0;
     lock.client = NULL;
+    lock.has_helper = false;
+    other_threads = 0;
     lock.poller = NULL;
     lock.polling = lock.closers = 0;
     list_init(&lock.sleepers);

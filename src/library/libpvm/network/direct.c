@@ -369,7 +369,7 @@ void direct_post_buffer(const struct want *want)
 {
     network_drop_target();
     stream_drop_target();
-    routes.posted = LOCK_ALONE ? want : NULL;
+    routes.posted = want;
 }
 
 void direct_reclaim(void)

@@ -158,7 +158,7 @@ void wait_spin_paid(void)
 
 static bool may_yield(void)
 {
-    return !busy.spin.is_fixed && LOCK_ALONE && spin_budget(&busy.yields);
+    return !busy.spin.is_fixed && lock_has_one_user() && spin_budget(&busy.yields);
 }
 
 /* With more tasks than processors a yield is cheaper than a sleep, which also costs the sender a

@@ -5,6 +5,7 @@
 #include "base/owner.h"
 #include "libpvm/common/lock.h"
 #include "libpvm/common/want.h"
+#include "system/self.h"
 #include "wire/packed.h"
 
 #include <errno.h>
@@ -23,11 +24,17 @@ void passive_ask(struct client *client, int source)
     want_flags.is_asked = true;
 }
 
+/* The helper only finishes what the program has begun. */
+static bool has_one_thread(void)
+{
+    return LOCK_ALONE || (lock_has_helper() && !lock_is_helper() && self_thread_count() == 2);
+}
+
 static bool is_passive(void)
 {
     siginfo_t child;
     struct itimerval alarm;
-    return LOCK_ALONE && getitimer(ITIMER_REAL, &alarm) == 0 && !alarm.it_value.tv_sec &&
+    return has_one_thread() && getitimer(ITIMER_REAL, &alarm) == 0 && !alarm.it_value.tv_sec &&
            !alarm.it_value.tv_usec && waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) < 0 &&
            errno == ECHILD;
 }

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Starts and ends the background thread, which handles packets in each of its turns. */
+#include "runtime/background.h"
+
+#include "runtime/gate.h"
+#include "runtime/library.h"
+#include "runtime/progress.h"
+#include "runtime/thread.h"
+
+#include <stdlib.h>
+
+static enum { NOT_STARTED, RUNNING, ENDED } phase;
+static pthread_t thread;
+
+static void *run(void *unused)
+{
+    pvmi_packet_become_helper();
+    for (bool has_paid = true; gate_await_turn(has_paid);) {
+        const uint64_t before = messages_granted_bytes();
+        progress_in_background(gate_may_go_on);
+        has_paid = messages_granted_bytes() != before;
+        gate_end_turn();
+    }
+    return nullptr;
+}
+
+static void forget_in_child(void)
+{
+    phase = ENDED;
+    gate_forked();
+}
+
+/* A program that gives up without MPI_Finalize() frees the buffers of its requests as it exits. */
+static void deny_further_turns(void)
+{
+    if (phase == RUNNING)
+        gate_enter();
+}
+
+static bool start(void)
+{
+    gate_init();
+    return pthread_atfork(nullptr, nullptr, forget_in_child) == 0 &&
+           atexit(deny_further_turns) == 0 && thread_start(&thread, run) == 0;
+}
+
+void background_begin(void)
+{
+    gate_add_work(1);
+    if (phase == ENDED || !library_pass_gate())
+        return;
+    if (phase == NOT_STARTED)
+        phase = start() ? RUNNING : ENDED;
+    if (phase == RUNNING)
+        gate_open();
+}
+
+void background_end(void)
+{
+    gate_add_work(-1);
+}
+
+void background_stop(void)
+{
+    if (phase == RUNNING) {
+        gate_dismiss();
+        pthread_join(thread, nullptr);
+    }
+    phase = ENDED;
+}
