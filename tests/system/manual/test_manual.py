@@ -57,7 +57,7 @@ SPECIAL = [
     (r"run --memfree \{size\}", "run --memfree 1M"),
     (r"run --pipepart", "run -a hosts --pipepart"),
     (r"run --tmpdir \{directory\}", "run --tmpdir ."),
-    (r"(--checkpoint|run --workdir|run --wd|fetch(?: --all)?) \{directory\}", r"\1 out"),
+    (r"(--checkpoint|--workdir|pvm run --wd|fetch(?: --all)?) \{directory\}", r"\1 out"),
     (r"run (--rec|--header \{lines)", r"run --pipe \1"), (r"-seq \{list\}", "-seq TERM,50,KILL"),
     (r"--read-only \{path\}", "--read-only hosts"),
     (r"run --retry-failed", "run --log done --retry-failed"),
