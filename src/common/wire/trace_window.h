@@ -6,6 +6,10 @@
  * records to the sender, with that tag in context 0. Each record has a further array WID with the
  * sequence numbers of the messages that the call sends or has received.
  *
+ * A rank of MPI adds records of the event user_defined, whatever the mask says. An entry has the
+ * name of a call in TN, and an exit ends that call. A record that is neither is one end of a
+ * message, with SRC or DST, 0 in the other, and one number in WID.
+ *
  * A window closes when its budget is spent, or WINDOW_FEW_RECORDS after it has expired. Its last
  * record is an entry into pvm_settmask(). Another request renews it. A task that has a trace sink
  * ignores requests, and children inherit nothing. */

@@ -35,9 +35,16 @@ struct pvmi_packet_wait {
     size_t copied_bytes; /* the sender copies so much before it answers, which prolongs the spin */
 };
 
+struct pvmi_packet_receiver {
+    int tid;
+    unsigned counter; /* its index in |bytes_to_ranks| of wire/sent.h */
+};
+
 /* |tag| is not negative. Returns 0 or an error. */
-int pvmi_packet_send(int tid, int channel, int tag, uint32_t mark, const void *bytes,
-                     size_t length);
+int pvmi_packet_send(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
+                     const void *bytes, size_t length);
+/* Adds to the traffic the |bytes| that have reached |to| without a packet. */
+void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes);
 /* Takes the next packet of |tid|, or with -1 of any task. With a NULL |wait| it only polls. Returns
  * 1, 0 if the poll found none or the helper was interrupted, or an error. */
 int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
@@ -56,5 +63,19 @@ void pvmi_packet_free(struct pvmi_packet *packet);
 void pvmi_packet_become_helper(void);
 /* Ends the helper's present wait for a packet, or else its next one. */
 void pvmi_packet_interrupt_helper(void);
+
+/* ---- trace windows (wire/trace_window.h) ---- */
+
+/* |observer| learns whether a window is open, whenever that may have changed. It runs inside a call
+ * of any thread, so it must not use PVM. NULL removes it. */
+void pvmi_packet_observe_window(void (*observer)(bool is_open));
+/* Records the beginning of the call |name|, or with NULL the end of the latest. Like the next two,
+ * it records only while a window is open. */
+void pvmi_packet_record_call(const char *name);
+/* As pvmi_packet_send(), and records the packet. */
+int pvmi_packet_send_recorded(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
+                              const void *bytes, size_t length);
+/* Records the packet that the caller has just taken. */
+void pvmi_packet_record_arrival(int tid, int channel);
 
 #endif

@@ -7,12 +7,25 @@
 #include "runtime/comm.h"
 #include "runtime/error.h"
 #include "runtime/error_codes.h"
+#include "runtime/recording.h"
 #include "runtime/world.h"
 #include "window/win.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+NOINLINE void entry_take_lock(const char *call)
+{
+    library_take_lock();
+    recording_note_call(call);
+}
+
+NOINLINE void entry_drop_lock(void)
+{
+    recording_note_call(nullptr);
+    library_drop_lock();
+}
 
 int entry_wrong_phase(void)
 {

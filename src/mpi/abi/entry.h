@@ -4,11 +4,10 @@
 #define ABI_ENTRY_H
 
 #include "abi/handle.h"
+#include "base/hints.h"
 #include "runtime/library.h"
 
 #include <limits.h>
-
-#define COLD __attribute__((cold, noinline))
 
 /* Arrays up to this length are translated on the stack. */
 enum { ENTRY_FEW = 64 };
@@ -30,10 +29,25 @@ EXPORTED void pvm_mpi_refuse_fatally(const char *call, const char *feature);
 void *entry_allocate(size_t element_bytes, MPI_Count length, const void *array,
                      const char *parameter, int *error);
 
+void entry_take_lock(const char *call);
+void entry_drop_lock(void);
+
+/* As library_lock() and library_unlock(), but these also serve runtime/recording.h. */
 static inline void entry_lock(const char *call)
 {
-    library_lock();
+    if (gate_is_watched())
+        entry_take_lock(call);
+    else
+        library.unwatched++;
     library.call = call;
+}
+
+static inline void entry_unlock(void)
+{
+    if (gate_is_watched())
+        entry_drop_lock();
+    else
+        library.unwatched--;
 }
 
 static inline int entry_check(void)

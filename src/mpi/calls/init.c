@@ -12,6 +12,7 @@
 #include "runtime/connections.h"
 #include "runtime/library.h"
 #include "runtime/message.h"
+#include "runtime/recording.h"
 #include "runtime/service.h"
 #include "runtime/world.h"
 #include "system/target.h"
@@ -63,6 +64,7 @@ int api_finalize(void)
     fileio_finalize();
     library.phase = LIBRARY_FINALIZED;
     launcher_leave();
+    recording_close();
     return MPI_SUCCESS;
 }
 

@@ -167,7 +167,7 @@ class Entry:
             "}",
             *self.cleanup,
             f"if (error) entry_fail(error, {name}, {self.culprit()});",
-            *(["library_unlock();"] if is_locked else [])]
+            *(["entry_unlock();"] if is_locked else [])]
 
 
 class FortranEntry(Entry):

@@ -15,9 +15,10 @@ enum : uint64_t {
     GATE_CALLERS = (1 << 24) - 1, /* the threads that have entered */
     GATE_OPEN = 1 << 24,
     GATE_ALWAYS_WATCHED = 1 << 25,
-    GATE_TAKEN = 1 << 26,  /* the background has its turn */
-    GATE_PARKED = 1 << 27, /* it sleeps until a call leaves it work */
-    GATE_EXIT = 1 << 28    /* the remaining bits count such calls */
+    GATE_RECORDED = 1 << 26, /* by runtime/recording.h */
+    GATE_TAKEN = 1 << 27,    /* the background has its turn */
+    GATE_PARKED = 1 << 28,   /* it sleeps until a call leaves it work */
+    GATE_EXIT = 1 << 29      /* the remaining bits count such calls */
 };
 
 extern _Atomic uint64_t gate_state;
@@ -26,7 +27,7 @@ extern _Atomic uint64_t gate_state;
 static inline bool gate_is_watched(void)
 {
     return atomic_load_explicit(&gate_state, memory_order_relaxed) &
-           (GATE_CALLERS | GATE_OPEN | GATE_ALWAYS_WATCHED);
+           (GATE_CALLERS | GATE_OPEN | GATE_ALWAYS_WATCHED | GATE_RECORDED);
 }
 
 /* ---- for the program's threads ---- */

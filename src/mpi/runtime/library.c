@@ -43,7 +43,7 @@ bool library_pass_gate(void)
         library.unwatched = 0;
         library_take_lock();
     }
-    return depth > 0;
+    return depth > 0 && library.unwatched == 0;
 }
 
 struct library_pause library_pause(void)

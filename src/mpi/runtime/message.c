@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "runtime/label.h"
 #include "runtime/order.h"
+#include "runtime/recording.h"
 #include "runtime/world.h"
 #include "system/peer_memory.h"
 #include "system/rand.h"
@@ -80,11 +81,18 @@ static void add_peer(void)
     peers[peer_count++] = peer;
 }
 
+static bool begins_message(int tag)
+{
+    const unsigned kind = label_kind((struct label){.tag = tag});
+    return kind == PACKET_EAGER || kind == PACKET_OFFER;
+}
+
 void messages_open(void)
 {
     for (int process = 0; process < world.size; process++)
         add_peer();
     order_open(PACKET_ORDER);
+    recording_open(begins_message);
     own_proof = (struct offer){
         .proof_address = &own_proof.proof, .proof = rand_u64(), .pid = getpid()};
 }
@@ -509,6 +517,8 @@ static void take_grant(struct packet *packet)
         send_packet(packet->process, PACKET_DATA, 0, stream_at(send, grant.offset + done, bytes),
                     bytes);
     }
+    if (packet->raw.mark == GRANT_IS_LAST && grant.bytes == 0)
+        port_count_copied(packet->process, send->bytes);
     if (packet->raw.mark == GRANT_CANCELS)
         note_cancelled(send);
     if (packet->raw.mark == GRANT_CONTINUES)

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "libpvm/private.h"
 #include "runtime/processes.h"
+#include "runtime/recording.h"
 #include "runtime/world.h"
 
 #include "pvm3.h"
@@ -72,7 +73,8 @@ static COLD _Noreturn void fail(int error)
 void port_send_marked(int process, enum port_channel channel, int tag, uint32_t mark,
                       const void *bytes, size_t length)
 {
-    const int status = pvmi_packet_send(port_tid(process), (int)channel, tag, mark, bytes, length);
+    const int status = PACKET_CALL(send)(process_at(process)->receiver, (int)channel, tag, mark,
+                                         bytes, length);
     if (status < 0)
         fail(status);
 }
@@ -88,13 +90,18 @@ void port_send(int process, enum port_channel channel, const void *head, size_t 
     mem_free(bytes);
 }
 
+void port_count_copied(int process, size_t bytes)
+{
+    pvmi_packet_count(process_at(process)->receiver, bytes);
+}
+
 /* A stranger's packet was meant for an earlier process with this one's tid. */
 bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
                struct packet *packet)
 {
     const int tid = process == PORT_ANY ? -1 : port_tid(process);
     for (;; port_drop(packet)) {
-        const int status = pvmi_packet_receive(tid, (int)channel, wait, &packet->raw);
+        const int status = PACKET_CALL(receive)(tid, (int)channel, wait, &packet->raw);
         if (status < 0)
             fail(status);
         if (status == 0)
@@ -112,7 +119,7 @@ bool port_take(int process, enum port_channel channel, const struct pvmi_packet_
 long port_take_into(int process, enum port_channel channel, int tag, uint32_t mark, void *memory,
                     size_t room)
 {
-    return pvmi_packet_take(port_tid(process), (int)channel, tag, mark, memory, room);
+    return PACKET_CALL(take)(port_tid(process), (int)channel, tag, mark, memory, room);
 }
 
 void port_receive(int process, enum port_channel channel, struct packet *packet)

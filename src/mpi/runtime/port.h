@@ -36,6 +36,8 @@ void port_send_marked(int process, enum port_channel channel, int tag, uint32_t 
 /* The same for a packet that consists of |head| and |body|. */
 void port_send(int process, enum port_channel channel, const void *head, size_t head_bytes,
                const void *body, size_t body_bytes);
+/* Counts for `pvm web` the |bytes| that have reached |process| without a packet. */
+void port_count_copied(int process, size_t bytes);
 
 struct packet {
     int process; /* the sender */

@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "runtime/interfaces.h"
 #include "runtime/world.h"
+#include "wire/sent.h"
 
 #include <pthread.h>
 #include <string.h>
@@ -41,7 +42,10 @@ static int append(const struct process_name *name)
     }
     if (get_number(&lowest_by_computer, name->computer) == PROCESS_UNKNOWN)
         put_number(&lowest_by_computer, name->computer, count);
-    processes[count] = (struct process){*name, get_number(&lowest_by_computer, name->computer)};
+    const int counter = count < world.size ? sent_rank_counter(count, world.size) : SENT_RANKS;
+    processes[count] = (struct process){.name = *name,
+                                        .computer = get_number(&lowest_by_computer, name->computer),
+                                        .receiver = {name->tid, (unsigned)counter}};
     return count++;
 }
 

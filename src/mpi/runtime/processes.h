@@ -7,6 +7,7 @@
 #ifndef RUNTIME_PROCESSES_H
 #define RUNTIME_PROCESSES_H
 
+#include "libpvm/packet.h"
 #include "runtime/launcher.h"
 
 #include <stdatomic.h>
@@ -16,6 +17,7 @@ constexpr int PROCESS_UNKNOWN = -1;
 struct process {
     struct process_name name;
     int computer; /* the lowest number on the same host or compute node */
+    struct pvmi_packet_receiver receiver;
 };
 
 extern struct process *_Atomic processes;

@@ -44,6 +44,19 @@ static uint64_t read_cpu_ns(const struct sample *sample, uint32_t pid)
     return pid && proctable_cpu_ns((pid_t)pid, &cpu_ns) ? cpu_ns : sample->cpu_ns;
 }
 
+static void report_sent_to_ranks(const struct sent_counters *sent, struct strbuf *record)
+{
+    struct strbuf words = {0};
+    for (int counter = 0; counter <= SENT_RANKS; counter++) {
+        const uint64_t bytes = sent->bytes_to_ranks[counter];
+        if (bytes > 0)
+            strbuf_addf(&words, "%s%d:%llu", words.length > 0 ? " " : "", counter,
+                        (unsigned long long)bytes);
+    }
+    if (words.length > 0 || words.failed)
+        report_and_free(record, "bytes_to_ranks", &words);
+}
+
 /* Returns the number of messages. */
 static uint64_t report_sent(const struct sent_counters *sent, struct strbuf *record)
 {
@@ -61,6 +74,7 @@ static uint64_t report_sent(const struct sent_counters *sent, struct strbuf *rec
         strbuf_addf(record, "\"\n");
         report_number(record, "messages", (int64_t)total.messages);
         report_number(record, "bytes", (int64_t)total.bytes);
+        report_sent_to_ranks(sent, record);
     }
     return total.messages;
 }

@@ -8,6 +8,7 @@
 #include "libpvm/approach.h"
 #include "libpvm/fast_path.h"
 #include "libpvm/route.h"
+#include "libpvm/trace/trace.h"
 #include "wire/packet.h"
 
 #include "pvm3.h"
@@ -16,14 +17,16 @@ enum { POLLS_PER_PUMP = 64 }; /* a full poll also drops idle pairs from the read
 
 static bool is_helper_interrupted;
 
-static int send_packet(int tid, int context, int tag, uint32_t mark, const void *bytes,
-                       size_t length)
+static int send_packet(struct pvmi_packet_receiver to, int context, int tag, uint32_t mark,
+                       const void *bytes, size_t length)
 {
+    const int tid = to.tid;
     if (approach_applies(tid))
         approach_with_bytes(tid, length);
     struct client *client = task_client();
     if (!client)
         return PvmSysErr;
+    client->sent->bytes_to_ranks[to.counter] += length;
     struct client_thread *thread = client->thread;
     const int former_context = thread->context;
     const bool skipped_fences = thread->skips_fences;
@@ -35,11 +38,22 @@ static int send_packet(int tid, int context, int tag, uint32_t mark, const void 
     return status < 0 ? status : task_flush();
 }
 
-FLATTEN int pvmi_packet_send(int tid, int channel, int tag, uint32_t mark, const void *bytes,
-                             size_t length)
+FLATTEN int pvmi_packet_send(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
+                             const void *bytes, size_t length)
 {
     lock_enter();
-    return api_unlock(send_packet(tid, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length));
+    return api_unlock(send_packet(to, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length));
+}
+
+void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes)
+{
+    lock_enter();
+    if (task_tid()) {
+        struct sent_counters *sent = task_client()->sent;
+        sent->to[tid_host_number((uint32_t)to.tid) % SENT_HOSTS].bytes += bytes;
+        sent->bytes_to_ranks[to.counter] += bytes;
+    }
+    lock_leave();
 }
 
 /* Returns 1 if the queue had a packet, else 0 or an error. */
@@ -210,5 +224,59 @@ void pvmi_packet_interrupt_helper(void)
     lock_enter();
     is_helper_interrupted = true;
     lock_wake_all();
+    lock_leave();
+}
+
+/* ---- trace windows ---- */
+
+void pvmi_packet_observe_window(void (*observer)(bool is_open))
+{
+    lock_enter();
+    trace_window_observe(observer);
+    lock_leave();
+}
+
+void pvmi_packet_record_call(const char *name)
+{
+    const struct trace_field fields[] = {{TRACE_FIELD_TN, TRACE_STRING, 0, name}, {0}};
+    lock_enter();
+    trace_window_record(name ? TRACE_ENTRY : TRACE_EXIT, trace_now_us(), fields);
+    lock_leave();
+}
+
+static void record_packet(int source, int destination, uint64_t sequence, int64_t time_us)
+{
+    const struct trace_field fields[] = {{TRACE_FIELD_SRC, TRACE_INT, source, NULL},
+                                         {TRACE_FIELD_DST, TRACE_INT, destination, NULL},
+                                         {TRACE_FIELD_WID, TRACE_INT, (int)sequence, NULL},
+                                         {0}};
+    trace_window_record(0, time_us, fields);
+}
+
+/* The time is read first, because the receiver may run before this task goes on. */
+int pvmi_packet_send_recorded(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
+                              const void *bytes, size_t length)
+{
+    const int64_t time_us = trace_now_us();
+    lock_enter();
+    const int status = send_packet(to, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length);
+    if (status >= 0)
+        record_packet(0, to.tid, client_sent_sequence(task_client(), to.tid), time_us);
+    return api_unlock(status);
+}
+
+/* A receive does not keep the sequence number, since every packet would pay for that. So this takes
+ * the number before the sender's next packet. If that belongs to a message of another context, the
+ * packet gets no arrow. */
+void pvmi_packet_record_arrival(int tid, int channel)
+{
+    lock_enter();
+    if (task_tid()) {
+        struct client *client = task_client();
+        const struct msg *next = queue_find(&client->queue, tid, -1,
+                                            PACKET_CONTEXT_FIRST + channel);
+        record_packet(tid, 0, next ? next->sequence - 1 : client_received_sequence(client, tid, 0),
+                      trace_now_us());
+    }
     lock_leave();
 }

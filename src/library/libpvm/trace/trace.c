@@ -23,7 +23,7 @@ _Static_assert(TRACE_EVENTS == TEV_MAX + 1 && TRACE_FIELDS == TEV_DID_MAX + 1 &&
                    TRACE_user_defined == TEV_USER_DEFINED && TRACE_FIELD_WID == TEV_DID_WID,
                "the numbers of pvmtev.h");
 
-enum { KNOWN_ENTRY = 1, KNOWN_EXIT = 2 }; /* in pvmtevinfo[].desc_status */
+enum { KNOWN_ENTRY = 1, KNOWN_EXIT = 2, KNOWN_INSTANT = 4 }; /* in pvmtevinfo[].desc_status */
 
 _Atomic unsigned char pvmi_untraced[TRACE_EVENTS]; /* all 0 until the task has enrolled */
 
@@ -39,9 +39,10 @@ static struct {
     int64_t flushed_us;
     int records;
     int late_records;
+    void (*observer)(bool is_open);
 } window;
 
-static int64_t now_us(void)
+int64_t trace_now_us(void)
 {
     return clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
 }
@@ -89,6 +90,8 @@ void trace_refresh(void)
         const bool is_off = task_tid() != 0 ? !is_on(event) : never_enrols(event);
         atomic_store_explicit(&pvmi_untraced[event], is_off, memory_order_relaxed);
     }
+    if (window.observer)
+        window.observer(window.sink.tid != 0);
 }
 
 static void mask_take(char *mask, const char *text)
@@ -172,11 +175,18 @@ static void connect_sink(void)
         pvmtevinfo[event].desc_status = 0;
 }
 
+static int known_bit(uint32_t event)
+{
+    if (event & TRACE_EXIT)
+        return KNOWN_EXIT;
+    return event & TRACE_ENTRY ? KNOWN_ENTRY : KNOWN_INSTANT;
+}
+
 static void write_record(struct wr *wr, uint32_t event, int64_t time_us,
                          const struct trace_field *fields)
 {
     int *known = &pvmtevinfo[event & TRACE_EVENT_BITS].desc_status;
-    const int bit = event & TRACE_EXIT ? KNOWN_EXIT : KNOWN_ENTRY;
+    const int bit = known_bit(event);
     const struct trace_record record = {.event = event,
                                         .is_known = *known & bit,
                                         .time_us = time_us,
@@ -217,7 +227,7 @@ void trace_window_request(struct client *client, int source)
     window.sink = (struct wire_sink){.tid = source, .tag = numbers[1]};
     mask_take(window.mask, mask);
     window.left_bytes = numbers[2];
-    window.expiry_us = now_us() + WINDOW_LIFE_US;
+    window.expiry_us = trace_now_us() + WINDOW_LIFE_US;
     window.records = window.late_records = 0;
     want_flags.is_asked = true; /* want_answer() sends the records of a blocked task */
     trace_refresh();
@@ -262,8 +272,9 @@ static void window_write(uint32_t event, int64_t time_us, const struct trace_fie
     const size_t before = buffered.length;
     for (; fields[count].type != TRACE_NULL && count + 1 < WINDOW_FIELDS_MAX; count++)
         all[count] = fields[count];
-    all[count] = (struct trace_field){TRACE_FIELD_WID, TRACE_INT | TRACE_ARRAY,
-                                      find_sequences(event, fields, sequences), sequences};
+    if ((event & TRACE_EVENT_BITS) != TRACE_user_defined)
+        all[count] = (struct trace_field){TRACE_FIELD_WID, TRACE_INT | TRACE_ARRAY,
+                                          find_sequences(event, fields, sequences), sequences};
     connect_sink();
     if (before == 0)
         wr_u32(&buffered, (uint32_t)TRACE_MARK_BUFFER);
@@ -289,6 +300,17 @@ static void window_emit(uint32_t event, int64_t time_us, const struct trace_fiel
         window.flushed_us = time_us;
         flush_buffered();
     }
+}
+
+void trace_window_observe(void (*observer)(bool is_open))
+{
+    window.observer = observer;
+}
+
+void trace_window_record(uint32_t step, int64_t time_us, const struct trace_field *fields)
+{
+    if (window.sink.tid && task_tid() != 0 && !lock_is_nested())
+        window_emit(TRACE_user_defined | step, time_us, fields);
 }
 
 /* ---- times and counts instead of records ---- */
@@ -330,7 +352,7 @@ static void emit_counts(void)
     if (calls == 0)
         return;
     connect_sink();
-    write_record(&buffered, has_times ? TRACE_timing : TRACE_profiling, now_us(),
+    write_record(&buffered, has_times ? TRACE_timing : TRACE_profiling, trace_now_us(),
                  has_times ? times : profile);
     send_buffered();
 }
@@ -381,7 +403,7 @@ void pvmi_trace_enter(struct trace_call *call, enum trace_event event,
                       const struct trace_field *entry)
 {
     *call = (struct trace_call){
-        .event = event, .entry = entry, .entry_us = now_us(), .is_inner = !pvmtoplvl};
+        .event = event, .entry = entry, .entry_us = trace_now_us(), .is_inner = !pvmtoplvl};
     if (call->is_inner)
         return;
     lock_enter();
@@ -402,7 +424,7 @@ void pvmi_trace_leave(struct trace_call *call, const struct trace_field *exit)
         if (!call->is_told)
             emit_step(call, TRACE_ENTRY, call->entry_us, call->entry);
         if (exit && is_on(call->event)) /* the entry may have closed a window */
-            emit_step(call, TRACE_EXIT, now_us(), exit);
+            emit_step(call, TRACE_EXIT, trace_now_us(), exit);
     }
     lock_leave();
 }
@@ -422,7 +444,7 @@ static void find_handler(const struct client_minfo *info, int *source, int *tag,
 
 void trace_handler(int mid)
 {
-    const struct trace_call call = {.event = TRACE_mhf_invoke, .entry_us = now_us()};
+    const struct trace_call call = {.event = TRACE_mhf_invoke, .entry_us = trace_now_us()};
     struct client_minfo info;
     int source, tag, context;
     if (trace_is_off(TRACE_mhf_invoke) || !is_on(TRACE_mhf_invoke) ||
@@ -447,7 +469,7 @@ void trace_handler(int mid)
 
 int trace_user_begin(struct client *client, int mid)
 {
-    const int status = mid < 0 ? mid : client_trace_begin(client, mid, now_us());
+    const int status = mid < 0 ? mid : client_trace_begin(client, mid, trace_now_us());
     return status < 0 ? status : mid;
 }
 

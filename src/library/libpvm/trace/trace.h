@@ -31,7 +31,9 @@ struct trace_call {
 /* Indexed by event. Names with pvmi_ are exported for libgpvm3. */
 extern _Atomic unsigned char pvmi_untraced[TRACE_EVENTS];
 
-/* These three need no lock. */
+/* These four need no lock. */
+int64_t trace_now_us(void);
+
 static inline bool trace_is_off(enum trace_event event)
 {
     return atomic_load_explicit(&pvmi_untraced[event], memory_order_relaxed);
@@ -63,5 +65,9 @@ void trace_control(struct client *client, int tag);
 void trace_window_request(struct client *client, int source);
 /* Queues the buffered records of a window for sending. Does not block. */
 void trace_window_send(struct client *client);
+/* As pvmi_packet_observe_window(). */
+void trace_window_observe(void (*observer)(bool is_open));
+/* Adds a record of the MPI library if a window is open. |step| is TRACE_ENTRY, TRACE_EXIT or 0. */
+void trace_window_record(uint32_t step, int64_t time_us, const struct trace_field *fields);
 
 #endif
