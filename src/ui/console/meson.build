@@ -22,6 +22,7 @@ console_sources = files(
   'launch/folder_copies.c', 'launch/recoveries.c',
   'launch/shared_files.c', 'launch/spawning.c', 'launch/start.c',
   'launch/stuck.c', 'launch/verdict.c', 'launch/mpirun.c', 'launch/rank_hosts.c', 'launch/ranks.c',
+  'launch/web_report.c',
   'mpirun/command_line.c', 'mpirun/host_entries.c', 'mpirun/map_policy.c', 'mpirun/mapping.c',
   'mpirun/parameters.c', 'mpirun/parameter_files.c', 'mpirun/spawn_request.c',
   'restart_check/commits.c', 'restart_check/ignored.c', 'restart_check/restart_check.c',

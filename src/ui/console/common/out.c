@@ -14,6 +14,7 @@ static struct {
     struct strbuf object;
     struct strbuf sentences, error;
     char explained[1024]; /* the last cause */
+    void (*observer)(const char *text);
 } out;
 
 /* ---- the object ---- */
@@ -90,6 +91,8 @@ static void print_explanation(bool is_in_json, const char *format, va_list args)
     fflush(stdout);
     fprintf(stderr, "pvm: %s\n", text.failed ? "no memory" : strbuf_text(&text));
     str_copy(out.explained, sizeof(out.explained), strbuf_text(&text));
+    if (out.observer)
+        out.observer(strbuf_text(&text));
     if (is_in_json) {
         add_sentence(strbuf_text(&text));
         out_error(strbuf_text(&text));
@@ -111,6 +114,11 @@ void out_refuse(const char *format, ...)
     va_start(args, format);
     print_explanation(out.is_json, format, args);
     va_end(args);
+}
+
+void out_observe(void (*observer)(const char *text))
+{
+    out.observer = observer;
 }
 
 void out_not_started(const char *command)

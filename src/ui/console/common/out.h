@@ -31,6 +31,8 @@ void out_say(const char *format, ...) PRINTF_LIKE(1, 2);
 void out_explain(const char *format, ...) PRINTF_LIKE(1, 2);
 /* The same for the reason why a command fails, which JSON has in "text" and as "error". */
 void out_refuse(const char *format, ...) PRINTF_LIKE(1, 2);
+/* |observer| gets each further line of these two, without "pvm: ". NULL removes it. */
+void out_observe(void (*observer)(const char *text));
 /* JSON only: the "error" of a command that fails, unless it has one. */
 void out_error(const char *text);
 /* Prints the object of a command that could not begin; its error is the last explanation. */

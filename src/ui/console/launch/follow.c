@@ -25,6 +25,7 @@
 #include "console/launch/owned.h"
 #include "console/launch/ranks.h"
 #include "console/launch/stuck.h"
+#include "console/launch/web_report.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
@@ -298,7 +299,7 @@ static void take_message(struct follower *follower, int mid)
         return;
     if (tag == CONSOLE_TAG_MARKER && source == follower->owned.console->tid) {
         follower->awaits_marker = false;
-    } else {
+    } else if (!web_report_handle(tag, source)) {
         if (!ranks_handle(follower->ranks, tag, source))
             owned_handle(&follower->owned, tag, source);
         follower->heard_ms = clock_monotonic_ms();
@@ -463,6 +464,7 @@ static int run_loop(struct follower *follower)
             follower->awaits_marker) &&
            !abandon_paused_tasks(follower)) {
         allocations_watch(follower->launch);
+        web_report_update(follower->ranks);
         if (!follower->awaits_marker) /* or a slow reader would count as a silent member */
             saver_tick(follower->launch->saver);
         serve_signals(follower);
@@ -490,6 +492,7 @@ int follow(struct console *console, struct launch *launch, int *tids, int count)
                           !launch->policy.ends_with_console;
     launch->has_lost_daemon = is_lost;
     serve_signals(&follower);
+    web_report_keep_ranks(follower.ranks);
     ranks_destroy(follower.ranks);
     owned_fini(owned);
     if (!launch->has_loss) /* else the next tasks get the signals that come meanwhile */

@@ -23,6 +23,7 @@
 #include "console/launch/options.h"
 #include "console/launch/shared_files.h"
 #include "console/launch/start.h"
+#include "console/launch/web_report.h"
 #include "libpvm/private.h"
 #include "run/util/text.h"
 #include "settings/settings.h"
@@ -383,6 +384,7 @@ int launch_run(struct console *console, struct launch *launch)
         paths_warn_of_hidden(launch->parts->argv[-1]);
     int *tids = allocate((size_t)count, sizeof(*tids));
     pvmi_keep_arrived(true);
+    web_report_begin(launch);
     int status = run_until_done(console, launch, count, tids);
     if (status != 0 && !launch->end_signal)
         tell_withheld(launch, pvm_tidtohost(console->tid));
@@ -390,6 +392,7 @@ int launch_run(struct console *console, struct launch *launch)
                      launch->has_lost_daemon || launch->is_cut_off) &&
         status == 0)
         status = 1;
+    web_report_end(status);
     pvmi_keep_arrived(false);
     mem_free(tids);
     return status;

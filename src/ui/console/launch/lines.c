@@ -3,6 +3,7 @@
 #include "console/launch/lines.h"
 
 #include "run/util/file.h"
+#include "run/util/text.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -141,4 +142,17 @@ void lines_end(struct lines *lines, struct held *held, bool adds_newline)
         add_plain(lines, held, "\n", 1);
     release(lines, held);
     close_line(lines, held);
+}
+
+void lines_keep_last(struct strbuf *kept, const char *bytes, size_t length, size_t max_bytes)
+{
+    const size_t added = MIN_OF(length, max_bytes + 1);
+    text_add(kept, bytes + length - added, added);
+    char *end = kept->text + kept->length;
+    for (char *at = end - added; (at = memchr(at, '\0', (size_t)(end - at)));)
+        *at = '\032';
+    if (kept->length <= max_bytes)
+        return;
+    const char *first = end - max_bytes, *line_end = memchr(first - 1, '\n', max_bytes);
+    text_drop(kept, (size_t)((line_end ? line_end + 1 : first) - kept->text));
 }

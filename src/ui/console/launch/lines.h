@@ -45,6 +45,9 @@ void lines_drop(struct held *held);
 /* Drops the bytes that came after the task's last commit. Only lines_end() may follow. */
 void lines_drop_uncommitted(struct held *held);
 
+/* Adds |bytes| to |kept|, and drops its oldest lines beyond |max_bytes|. A NUL becomes SUB. */
+void lines_keep_last(struct strbuf *kept, const char *bytes, size_t length, size_t max_bytes);
+
 static inline uint64_t held_bytes(const struct held *held)
 {
     return held->file_bytes + held->text.length;

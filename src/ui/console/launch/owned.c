@@ -173,6 +173,8 @@ static void got_output(struct owned *owned, struct owned_task *task, int length)
     bytes[length] = '\0';
     if (is_error)
         note_last_error(task, bytes);
+    if (owned->on_output)
+        owned->on_output(owned->output_context, task, bytes, (size_t)length);
     await_task(owned, task);
     lines_add(&owned->lines[stream], held, label_of(owned, task, is_error, label), bytes,
               (size_t)length);

@@ -47,6 +47,10 @@ struct owned {
     size_t living, awaited;            /* counts of the tasks that have not ended */
     struct lines lines[OWNED_STREAMS]; /* the caller sets them up */
     bool is_live[OWNED_STREAMS];       /* no regular file: somebody may wait for a prompt */
+    /* If set, it gets all output too. */
+    void (*on_output)(void *context, const struct owned_task *task, const char *bytes,
+                      size_t length);
+    void *output_context;
     int first_tid;
     uint64_t input_ticket;
     unsigned input_pieces; /* sent so far */

@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/ranks.h"
+#include "base/report.h"
 #include "console/common/out.h"
 #include "console/launch/mpirun.h"
 #include "console/launch/spawning.h"
@@ -19,7 +20,8 @@
 enum {
     TAG_GONE = RANKS_TAG_FREE,
     /* The status of a rank, which explains its end better, comes a little after that notice. */
-    STATUS_WAIT_MS = 2000
+    STATUS_WAIT_MS = 2000,
+    LAST_OUTPUT_BYTES = 2000
 };
 
 struct rank {
@@ -30,6 +32,7 @@ struct rank {
     int waiting_tid; /* of its program in MPI_Init(), or 0 */
     int running_tid; /* of its program after that call and before MPI_Finalize(), or 0 */
     bool has_left;   /* by that call */
+    struct strbuf last_output;
 };
 
 /* The ranks of one MPI_COMM_WORLD. */
@@ -50,6 +53,7 @@ struct ranks {
     struct map worlds; /* by number, while they have a rank that has not ended */
     int world_count;   /* so far, like the next */
     uint32_t part_count;
+    unsigned version;
     struct map running;  /* the rank of each running program, by its tid */
     struct map guests;   /* the tids of the connected ranks of other launchers */
     char **host_names;   /* by computer; NULL until a rank has joined there */
@@ -77,6 +81,7 @@ static struct world *add_world(struct ranks *ranks, const struct launch_part *pa
                             .parts = parts,
                             .part_count = part_count};
     int rank = 0;
+    ranks->version++;
     for (size_t part = 0; part < part_count; part++) {
         for (uint32_t i = 0; i < parts[part].count && rank < count; i++, rank++)
             world->items[rank] = (struct rank){.world = world,
@@ -91,8 +96,19 @@ static struct world *add_world(struct ranks *ranks, const struct launch_part *pa
 static void remove_world(struct ranks *ranks, struct world *world)
 {
     spawned_fini(&world->spawned);
+    ARRAY_EACH(rank, world->items, world->count)
+        strbuf_fini(&rank->last_output);
     mem_free(world->items);
     mem_free(map_remove(&ranks->worlds, (uint64_t)world->number));
+}
+
+static void keep_output(void *context, const struct owned_task *task, const char *bytes,
+                        size_t length)
+{
+    const struct ranks *ranks = context;
+    struct world *world = map_get(&ranks->worlds, (uint64_t)task->world);
+    if (world && task->index >= 0 && task->index < world->count)
+        lines_keep_last(&world->items[task->index].last_output, bytes, length, LAST_OUTPUT_BYTES);
 }
 
 struct ranks *ranks_create(struct owned *owned)
@@ -102,6 +118,8 @@ struct ranks *ranks_create(struct owned *owned)
         return nullptr;
     struct ranks *ranks = allocate(1, sizeof(*ranks));
     ranks->owned = owned;
+    owned->on_output = keep_output;
+    owned->output_context = ranks;
     ranks->host_names = (char **)allocate(hosts_of(ranks)->count, sizeof(*ranks->host_names));
     add_world(ranks, launch->parts, launch->part_count, &hosts_of(ranks)->mapping,
               owned->first_tids, owned->count);
@@ -273,6 +291,7 @@ static void release_ranks(struct ranks *ranks, struct world *world)
 {
     int *tids = allocate((size_t)world->count, sizeof(*tids));
     world->stamp = (int)rand_u64();
+    ranks->version++;
     for (int i = 0; i < world->count; i++) {
         struct rank *rank = &world->items[i];
         rank->running_tid = tids[i] = rank->waiting_tid;
@@ -470,4 +489,56 @@ bool ranks_handle(struct ranks *ranks, int tag, int source)
     else if (tag == RANKS_TAG_SPAWN && sender)
         take_spawn(ranks, sender);
     return true;
+}
+
+/* ---- for `pvm web` ---- */
+
+unsigned ranks_version(const struct ranks *ranks)
+{
+    return ranks->version;
+}
+
+static void report_task(const struct rank *rank, int tid, struct strbuf *report)
+{
+    report_tid(report, "task", (uint32_t)tid);
+    report_number(report, "rank", rank - rank->world->items);
+    report_number(report, "world", rank->world->number);
+    report_number(report, "world_size", rank->world->count);
+    report_end(report);
+}
+
+void ranks_report_tasks(const struct ranks *ranks, struct strbuf *report)
+{
+    MAP_EACH(const struct world, world, &ranks->worlds) {
+        ARRAY_EACH(rank, world->items, world->count) {
+            report_task(rank, rank->task_tid, report);
+            if (rank->running_tid && rank->running_tid != rank->task_tid)
+                report_task(rank, rank->running_tid, report);
+        }
+    }
+}
+
+static const struct failure *find_culprit(const struct verdict *verdict)
+{
+    ARRAY_EACH(failure, verdict->failures, verdict->count) {
+        if (failure->is_culprit)
+            return failure;
+    }
+    return nullptr;
+}
+
+void ranks_report_culprit(const struct ranks *ranks, struct strbuf *report)
+{
+    const struct failure *culprit = find_culprit(&ranks->owned->verdict);
+    if (!culprit)
+        return;
+    MAP_EACH(const struct world, world, &ranks->worlds) {
+        ARRAY_EACH(rank, world->items, world->count) {
+            if (rank->task_tid != culprit->tid)
+                continue;
+            report_text(report, "culprit", culprit->name);
+            report_text(report, "last_lines", strbuf_text(&rank->last_output));
+            return;
+        }
+    }
 }

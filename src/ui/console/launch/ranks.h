@@ -24,4 +24,13 @@ void ranks_kill(const struct ranks *ranks);
  * is to end still runs. */
 bool ranks_are_settled(const struct ranks *ranks);
 
+/* These serve console/launch/web_report.h, and |ranks| is not NULL. */
+
+/* A number above 0 that grows whenever ranks have got new tasks. */
+unsigned ranks_version(const struct ranks *ranks);
+/* Appends a record for each task of a rank. */
+void ranks_report_tasks(const struct ranks *ranks, struct strbuf *report);
+/* Appends the fields about the rank that has failed first, if there is one. */
+void ranks_report_culprit(const struct ranks *ranks, struct strbuf *report);
+
 #endif
