@@ -21,7 +21,8 @@ static const char *const kind_names[] = {
     [PROBLEM_LOST_RUN] = "lost run",       [PROBLEM_DEADLOCK] = "deadlock",
     [PROBLEM_FAILED_JOBS] = "failed jobs", [PROBLEM_FAILED_TASKS] = "failed tasks",
     [PROBLEM_BARRIER] = "barrier",         [PROBLEM_QUEUE] = "queue",
-    [PROBLEM_FILE_SYSTEM] = "file system", [PROBLEM_RESTING_HOST] = "resting host"};
+    [PROBLEM_FILE_SYSTEM] = "file system", [PROBLEM_RESTING_HOST] = "resting host",
+    [PROBLEM_FAILED_RUN] = "failed run"};
 
 static const char *plural(size_t count)
 {
@@ -149,6 +150,15 @@ static struct seen_task *lowest_of_cycle(const struct map *tasks, struct seen_ta
     return lowest;
 }
 
+static void name_waits_of_ranks(const struct survey *survey, struct problem *problem)
+{
+    ARRAY_EACH(tid, problem->tids, MIN_OF(problem->tid_count, NAMED_MAX)) {
+        const struct seen_task *task = map_get(survey->tasks, (uint64_t)*tid);
+        if (*task->wait.mpi)
+            strbuf_addf(&problem->text, " t%x %s.", (unsigned)*tid, task->wait.mpi);
+    }
+}
+
 static void find_deadlocks(const struct survey *survey, struct problems *problems)
 {
     waits_take_barriers(survey->tasks, survey->barriers);
@@ -171,6 +181,7 @@ static void find_deadlocks(const struct survey *survey, struct problems *problem
         strbuf_addf(&problem->text, "Deadlock of ");
         name_tasks(survey, problem);
         strbuf_addf(&problem->text, ".");
+        name_waits_of_ranks(survey, problem);
     }
 }
 
@@ -286,7 +297,7 @@ static void find_failed_tasks(const struct survey *survey, struct problems *prob
         return;
     }
     MAP_EACH(struct seen_task, task, survey->tasks)
-        if (task->failure && !task->is_dismissed)
+        if (task->failure && !task->is_dismissed && !task->is_rank)
             failed[count++] = task;
     qsort(failed, count, sizeof(void *), newest_first);
     for (size_t i = 0; i < count; i++)
@@ -322,10 +333,11 @@ static void find_lost_runs(const struct survey *survey, struct problems *problem
             continue;
         }
         strbuf_addf(&problem->title, "run %s is lost", run->name);
-        strbuf_addf(&problem->text,
-                    "It was killed or lost with its host. When last seen, %llu of %llu jobs had "
-                    "ended.",
-                    (unsigned long long)run->report->done, (unsigned long long)run->report->total);
+        strbuf_addf(&problem->text, "It was killed or lost with its host.");
+        if (!run->has_ranks)
+            strbuf_addf(&problem->text, " When last seen, %llu of %llu jobs had ended.",
+                        (unsigned long long)run->report->done,
+                        (unsigned long long)run->report->total);
     }
 }
 
@@ -397,6 +409,20 @@ static void describe_causes(const struct surveyed_run *run, struct strbuf *text)
     strbuf_addf(text, ".");
 }
 
+static void find_failed_runs(const struct survey *survey, struct problems *problems)
+{
+    ARRAY_EACH(run, survey->runs, survey->run_count) {
+        const bool counts = run->failure && !run->is_earlier && !run->are_failures_dismissed;
+        struct problem *problem = counts ? add_for_run(problems, PROBLEM_FAILED_RUN, run) : NULL;
+        if (!problem)
+            continue;
+        strbuf_addf(&problem->title, "run %s failed", run->name);
+        strbuf_addf(&problem->text, "%s", run->failure);
+        quote_last_line(&(struct cause){.status = "", .last_lines = run->last_lines},
+                        &problem->text);
+    }
+}
+
 static void find_failed_jobs(const struct survey *survey, struct problems *problems)
 {
     ARRAY_EACH(run, survey->runs, survey->run_count) {
@@ -440,6 +466,7 @@ int problems_find(const struct survey *survey, struct problems *problems)
     find_hosts_with(PROBLEM_SILENT_HOST, survey, problems);
     find_lost_runs(survey, problems);
     find_deadlocks(survey, problems);
+    find_failed_runs(survey, problems);
     find_failed_jobs(survey, problems);
     find_resting_hosts(survey, problems);
     find_failed_tasks(survey, problems);

@@ -15,6 +15,7 @@ enum problem_kind {
     PROBLEM_SILENT_HOST,
     PROBLEM_LOST_RUN,
     PROBLEM_DEADLOCK,
+    PROBLEM_FAILED_RUN,   /* of MPI */
     PROBLEM_FAILED_JOBS,  /* of one run */
     PROBLEM_RESTING_HOST, /* of one run */
     PROBLEM_FAILED_TASKS, /* of one program that ended alike; the newest first */

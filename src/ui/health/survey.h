@@ -32,7 +32,8 @@ struct seen_wait {
     int absentee;   /* a member without which that barrier cannot pass, or 0 */
     bool is_urgent; /* the viewer should ask again soon */
     bool is_deadlocked;
-    size_t walk; /* the number of the search for cycles that has reached this task first */
+    char mpi[96]; /* "is rank 0 and waits in MPI_Recv for rank 1, tag 7", or "" */
+    size_t walk;  /* the number of the search for cycles that has reached this task first */
 };
 
 /* A task's numbers of messages to and from the task |tid|. */
@@ -45,6 +46,7 @@ struct seen_tally {
 struct seen_task {
     int tid;
     bool is_dismissed; /* the user has seen its end */
+    bool is_rank;      /* of a run in the survey, which explains its end */
     char *name;
     char *host;
     char *failure; /* "exit 3", or NULL unless it has failed */
@@ -63,6 +65,9 @@ struct surveyed_run {
     bool is_interrupted;             /* it is detached, and has jobs left but no controller */
     bool is_earlier;                 /* another run has started since its end */
     bool is_loss_dismissed, are_failures_dismissed;
+    bool has_ranks;         /* it is a `pvm mpirun`, whose report has no jobs */
+    const char *failure;    /* the lines in which that has explained its failure, or NULL */
+    const char *last_lines; /* then those of the rank that has failed, or "" */
 };
 
 struct survey {

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "health/words.h"
 #include "wire/tally.h"
 
 #include <stdlib.h>
@@ -107,6 +108,9 @@ void waits_take(const struct map *tasks, struct seen_task *task, const char *rep
     task->wait.absentee = 0;
     task->wait.group = waits_group_key(&facts);
     task->wait.since_s = now_s - facts_number(&facts, "for", 0);
+    *task->wait.mpi = '\0';
+    if (want_is_of_mpi(&facts))
+        state_describe(&facts, task->wait.mpi, sizeof(task->wait.mpi));
     facts_fini(&facts);
     struct seen_task *next = waits_awaited(tasks, task);
     if (next && next->wait.asked_s == 0)

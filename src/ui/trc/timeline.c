@@ -183,6 +183,9 @@ static void write_event(struct trc_writer *writer, const struct trc_event *event
     } else if (is_handler) {
         write_slice(writer, event, "X", ",\"dur\":1"); /* a handler has no exit event */
         write_received(writer, event);
+    } else if (str_equal(event->name, "message")) { /* of MPI, inside a call of a trace window */
+        write_sent(writer, event);
+        write_received(writer, event);
     } else if (event->step == TRC_ENTERED && !str_equal(event->name, "exit")) {
         write_slice(writer, event, "B", "");
         write_sent(writer, event);

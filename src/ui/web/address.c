@@ -2,6 +2,7 @@
 /* Prints addresses, opens the browser, and finds a pvmweb that already runs. */
 #include "web/address.h"
 
+#include "console/launch/web_report.h"
 #include "pvm3.h"
 #include "system/capture.h"
 #include "system/paths.h"
@@ -22,7 +23,7 @@ enum { ANSWER_S = 10, FILE_PATH_BYTES = 1100 };
 
 int address_claim(struct address *address)
 {
-    char mailbox[] = "###_PVM_WEB_###";
+    char mailbox[] = WEB_MAILBOX;
     struct timeval limit = {.tv_sec = ANSWER_S};
     int first = 0;
     pvm_initsend(PvmDataDefault);

@@ -7,6 +7,7 @@
 #include "web/findings.h"
 #include "web/model.h"
 #include "web/runs.h"
+#include "web/waits.h"
 #include "pvm3.h"
 
 #include <string.h>
@@ -32,6 +33,10 @@ static void add_task(const char *name, const struct task *task, struct strbuf *j
     json_addf(json, "%s:{", name);
     json_insert(json, NULL, task->facts.text, task->facts.length);
     json_addf(json, "id:%d", task->seen.tid);
+    if (task->seen.is_rank)
+        json_addf(json, "run:'%016llx' rank:%d world:%d world_size:%d",
+                  (unsigned long long)task->rank.run, task->rank.number, task->rank.world,
+                  task->rank.world_size);
     if (task->end)
         json_addf(json, "end:%s ended:%.3f serial:%llu", task->end, task->seen.ended_s,
                   (unsigned long long)task->serial);
@@ -139,7 +144,9 @@ static void add_chain(int tid, struct strbuf *json)
            map_put(&seen, (uint64_t)tid, &seen) == 0 && pvm_inquire("wait", tid, 0, &report) == 0) {
         FACTS_EACH(facts, report) {
             tid = facts_tid(&facts, "from");
-            record_add(json, &facts);
+            json_addf(json, "{");
+            waits_add_members(json, &facts);
+            json_addf(json, "}");
         }
     }
     map_fini(&seen);

@@ -105,6 +105,7 @@ static bool dismiss_problem(const struct problem *problem)
         dismiss_host(problem->host);
         return true;
     case PROBLEM_LOST_RUN:
+    case PROBLEM_FAILED_RUN:
     case PROBLEM_FAILED_JOBS:
         return runs_dismiss_problem(problem->run, problem->kind == PROBLEM_LOST_RUN);
     case PROBLEM_FAILED_TASKS:

@@ -10,6 +10,7 @@
 #include "health/words.h"
 #include "publish/host_table.h"
 #include "web/model.h"
+#include "web/mpi_runs.h"
 #include "wire/tid.h"
 #include "pvm3.h"
 
@@ -89,6 +90,7 @@ static void take_task(struct poller *poller, struct facts *facts)
     if (task->has_exit_status && now_s() < task->seen.ended_s + SILENT_S)
         return; /* its daemon still reads its last messages */
     const char *before = task->host ? task->bytes_to : "";
+    const char *ranks_before = task->host ? task->bytes_to_ranks : "";
     if (task->host)
         poller->changes++;
     task_place(task, host);
@@ -98,9 +100,11 @@ static void take_task(struct poller *poller, struct facts *facts)
     members_add(&task->facts, facts);
     json_addf(&task->facts, "at:%.3f host:%s bytes_before:%s", host->heard_s, host->name,
               *before ? before : NULL);
+    json_addf(&task->facts, "ranks_before:%s", *ranks_before ? ranks_before : NULL);
     replace_text(&task->seen.name, facts_text(facts, "name", ""));
     replace_text(&task->seen.host, host->name);
     replace_text(&task->bytes_to, facts_text(facts, "bytes_to", ""));
+    replace_text(&task->bytes_to_ranks, facts_text(facts, "bytes_to_ranks", ""));
     task_changed(task);
 }
 
@@ -151,6 +155,8 @@ static void take_ended(struct poller *poller, struct facts *facts)
     const double at_s = now_s() - facts_number(facts, "ago", 0);
     if (task->has_exit_status && at_s < task->seen.ended_s + SILENT_S)
         return;
+    if (task->has_exit_status)
+        task_reuse(task);
     task->has_exit_status = true;
     strbuf_fini(&task->facts);
     members_add(&task->facts, facts);
@@ -218,6 +224,7 @@ static void poll_once(struct poller *poller)
 static void *poll_host(void *argument)
 {
     struct poller poller = {.host = argument};
+    mpi_runs_ask(poller.host->tid);
     model_lock();
     while (!poller.host->end && !model.is_over) {
         if (!model_is_watched()) {

@@ -4,13 +4,14 @@
  *
  *   - The main thread accepts connections, and reads the terminal and signals.
  *   - Each connection has a thread, which answers from the model or runs an action (server.c).
- *   - One thread receives the messages of PVM: output, trace events and notices about hosts.
+ *   - One thread receives the messages of PVM: output, trace events, MPI's reports and notices.
  *   - The threads of hosts.c, waits.c, runs.c and stored.c ask daemons, tasks, runs and journals.
  *
  * The polls of the page are answered from the model, so a host that hangs does not stop the page.
  * Most questions stop while no page looks, so an idle pvmweb costs little. */
 #include "base/mem.h"
 #include "base/version.h"
+#include "console/launch/web_report.h"
 #include "libpvm/private.h"
 #include "os/fds.h"
 #include "os/unixsock.h"
@@ -21,6 +22,7 @@
 #include "web/address.h"
 #include "web/hosts.h"
 #include "web/model.h"
+#include "web/mpi_runs.h"
 #include "web/recorder.h"
 #include "web/runs.h"
 #include "web/server.h"
@@ -136,18 +138,22 @@ static void take_output(char *room, int room_bytes)
 
 static void take_message(int mid)
 {
-    int length, tag, source, host;
+    int length, tag, source, gone;
     if (pvm_bufinfo(mid, &length, &tag, &source) < 0)
         return;
-    char *body = need(mem_alloc((size_t)length));
+    char *body = need(mem_calloc((size_t)length + 1, 1));
     if (tag == TAG_OUTPUT)
         take_output(body, length);
     else if (tag == TAG_TRACE && pvm_upkbyte(body, length, 1) == 0)
         recorder_read(source, body, (size_t)length);
     else if (tag == TAG_ADDRESS)
         address_send(address, source);
-    else if (tag == TAG_HOST_GONE && pvm_upkint(&host, 1, 1) == 0)
-        hosts_remove(host);
+    else if (tag == TAG_HOST_GONE && pvm_upkint(&gone, 1, 1) == 0)
+        hosts_remove(gone);
+    else if (tag == WEB_REPORT_TAG && pvm_upkbyte(body, length, 1) == 0)
+        mpi_runs_take(source, body);
+    else if (tag == TAG_LAUNCHER_GONE && pvm_upkint(&gone, 1, 1) == 0)
+        mpi_runs_take_exit(gone);
     else if (tag == TAG_HOST_ADDED)
         hosts_discover();
     mem_free(body);
@@ -254,6 +260,7 @@ static void watch_machine(void)
     hosts_end_all();
     model.is_over = false;
     model.over_s = 0;
+    model.joined_s = now_s();
     model_unlock();
     recorder_init();
     pvm_notify(PvmHostAdd, TAG_HOST_ADDED, -1, NULL);

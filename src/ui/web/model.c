@@ -246,6 +246,7 @@ static void forget_task(struct task *task)
     mem_free(task->seen.failure);
     mem_free(task->seen.tallies);
     mem_free(task->bytes_to);
+    mem_free(task->bytes_to_ranks);
     mem_free(task);
 }
 
@@ -277,10 +278,17 @@ void task_changed(struct task *task)
     list_move_back(&model.changed, &task->change_link);
 }
 
+/* The launcher may have named the new task before its host has. */
+void task_reuse(struct task *task)
+{
+    drop_output(task);
+    task->seen.is_rank &= task->seen.ended_s < task->rank.since_s;
+}
+
 void task_place(struct task *task, struct host *host)
 {
     if (task->end)
-        drop_output(task);
+        task_reuse(task);
     if (!task->host)
         model.ended_count--;
     task->end = NULL;

@@ -17,7 +17,7 @@
 
 #include <stdatomic.h>
 
-enum { TAG_HOST_ADDED = 1, TAG_HOST_GONE, TAG_OUTPUT, TAG_TRACE, TAG_ADDRESS };
+enum { TAG_HOST_ADDED = 1, TAG_HOST_GONE, TAG_OUTPUT, TAG_TRACE, TAG_ADDRESS, TAG_LAUNCHER_GONE };
 
 enum {
     WATCHED_S = 5, /* inquiries and tracing stop this long after the last request */
@@ -59,6 +59,13 @@ struct host {
 
 enum activity { ACTIVITY_COMPUTES, ACTIVITY_IN_PVM, ACTIVITY_WAITS, ACTIVITY_OTHER };
 
+/* A task's place in a `pvm mpirun`. */
+struct rank {
+    uint64_t run;
+    int number, world, world_size;
+    double since_s; /* a task with this tid that ended earlier was another */
+};
+
 struct task {
     struct seen_task seen;   /* first, as a survey needs it */
     struct list link;        /* in its host's tasks, or in model.ended */
@@ -66,7 +73,8 @@ struct task {
     struct list output_link; /* in model.printers */
     uint64_t serial;
     struct host *host;       /* NULL unless it is known to live */
-    char *bytes_to;
+    char *bytes_to, *bytes_to_ranks;
+    struct rank rank;        /* if seen.is_rank */
     struct strbuf facts;     /* JSON members */
     struct strbuf wait;      /* its last answer to that inquiry as a JSON object, if it waited */
     const char *end;         /* NULL, "ended", "failed" or "lost" */
@@ -85,7 +93,7 @@ struct model {
     char name[VM_NAME_BYTES];
     int tid; /* our own; 0 until there is a daemon */
     atomic_bool is_over; /* we are in no virtual machine, not yet or no more: do not call PVM */
-    double over_s;
+    double joined_s, over_s;
     uint64_t serial;
     uint64_t forgotten; /* ended tasks up to this serial number were dropped */
     double request_s;   /* of the last request for any view, */
@@ -150,6 +158,8 @@ void journal_list(const struct journal *journal, const char *name, uint64_t seri
 /* Returns the task, which is created if unknown. */
 struct task *task_get(int tid);
 void task_changed(struct task *task);
+/* Call when a new task has the tid of |task|, which has ended. */
+void task_reuse(struct task *task);
 /* Marks |task| as living on |host|. An earlier task with its tid is forgotten. */
 void task_place(struct task *task, struct host *host);
 /* Moves |task| to the history. */

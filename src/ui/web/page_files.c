@@ -41,6 +41,9 @@ static const unsigned char panel_js[] = {
 static const unsigned char problems_js[] = {
 #embed "page/problems.js"
 };
+static const unsigned char ranks_js[] = {
+#embed "page/ranks.js"
+};
 static const unsigned char runs_js[] = {
 #embed "page/runs.js"
 };
@@ -74,6 +77,7 @@ static const struct page_file files[] = {
     {"/page.js", SCRIPT, page_js, sizeof(page_js)},
     {"/panel.js", SCRIPT, panel_js, sizeof(panel_js)},
     {"/problems.js", SCRIPT, problems_js, sizeof(problems_js)},
+    {"/ranks.js", SCRIPT, ranks_js, sizeof(ranks_js)},
     {"/runs.js", SCRIPT, runs_js, sizeof(runs_js)},
     {"/store.js", SCRIPT, store_js, sizeof(store_js)},
     {"/tasks.js", SCRIPT, tasks_js, sizeof(tasks_js)},

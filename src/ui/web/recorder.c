@@ -16,7 +16,8 @@
 enum {
     TASK_BYTES_MIN = 64 * 1024, /* of events in a second; 2 MiB for CHOSEN_MAX tasks */
     SHARED_BYTES = 192 * 1024,  /* fewer tasks divide this */
-    LABEL_BYTES_MAX = 1 << 20
+    LABEL_BYTES_MAX = 1 << 20,
+    STEP_MESSAGE = 3 /* for the page, besides enum trc_step */
 };
 
 static struct trc_reader *reader;
@@ -44,8 +45,10 @@ static void write_brief(const struct trc_event *event)
 static void write_call(struct trc_event event)
 {
     struct trc_field fields[WINDOW_FIELDS_MAX];
-    if (event.field_count < 1 || event.field_count > WINDOW_FIELDS_MAX)
+    if (event.field_count < 1 || event.field_count > WINDOW_FIELDS_MAX) {
+        trc_write(writer, &event);
         return;
+    }
     event.fields = memcpy(fields, event.fields, (size_t)event.field_count * sizeof(*fields));
     struct trc_field *last = &fields[event.field_count - 1];
     last->name = "SEQ";
@@ -55,26 +58,61 @@ static void write_call(struct trc_event event)
     trc_write(writer, &event);
 }
 
-static void on_event(void *unused, const struct trc_event *event)
+/* One end of a message of MPI. A call may have many, so each is an event of its own. */
+static void write_mpi_message(struct trc_event event)
+{
+    const struct trc_field *source = event_numbers(&event, "SRC");
+    const struct trc_field *destination = event_numbers(&event, "DST");
+    const struct trc_field *sequence = event_numbers(&event, "WID");
+    if (!source || !destination || !sequence || !source->count || !destination->count ||
+        !sequence->count)
+        return;
+    json_addf(&brief, "[%d %d '' %lld %lld %lld]", event.tid, STEP_MESSAGE, event.time_us,
+              *destination->ints - *source->ints, *sequence->ints);
+    event.name = "message";
+    write_call(event);
+}
+
+/* A call that begins inside another one ends that, so that a row has one call at a time. */
+static void take_call(const struct trc_event *event)
 {
     struct trc_event gap = {.name = "not recorded", .time_us = event->time_us, .tid = event->tid};
-    if (event->step == TRC_HAPPENED) {
-        trc_write(writer, event);
-        return;
-    }
+    struct trc_event end = gap;
+    end.step = TRC_LEFT;
     const bool was_open = map_remove(&open_calls, (uint64_t)event->tid);
+    if (was_open && event->step == TRC_ENTERED)
+        trc_write(writer, &end);
     if (event->number == TEV_SETTMASK) {
         write_brief(&gap);
         trc_write(writer, &gap);
-        gap.step = TRC_LEFT;
-        if (was_open)
-            trc_write(writer, &gap);
     } else if (event->step == TRC_ENTERED || was_open) {
         if (event->step == TRC_ENTERED && event->number != TEV_EXIT)
             map_put(&open_calls, (uint64_t)event->tid, &open_calls);
         write_brief(event);
         write_call(*event);
     }
+}
+
+static void take_mpi_call(struct trc_event event)
+{
+    if (event.field_count != 1 || event.fields->type != TRC_TEXT || event.fields->count != 1)
+        return;
+    event.name = *event.fields->texts;
+    event.field_count = 0;
+    take_call(&event);
+}
+
+static void on_event(void *unused, const struct trc_event *event)
+{
+    const bool is_of_mpi = event->number == TEV_USER_DEFINED;
+    if (is_of_mpi && event->step == TRC_HAPPENED)
+        write_mpi_message(*event);
+    else if (is_of_mpi)
+        take_mpi_call(*event);
+    else if (event->step == TRC_HAPPENED)
+        trc_write(writer, event);
+    else
+        take_call(event);
 }
 
 void recorder_read(int source, const void *body, size_t length)
@@ -114,7 +152,9 @@ static void label_host(int tid)
 
 static void label_task(const struct task *task)
 {
-    const char *name = task->seen.name;
+    char text[256];
+    const char *name = task->seen.is_rank ? text : task->seen.name;
+    str_format(text, sizeof(text), "rank %d %s", task->rank.number, task->seen.name);
     const struct trc_field field = {
         .name = "TN", .text = "Task Name", .type = TRC_TEXT, .count = 1, .texts = &name};
     if (is_new(task->seen.tid))

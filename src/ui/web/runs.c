@@ -73,6 +73,11 @@ static void forget_run(struct kept_run *kept)
     mem_free(kept);
 }
 
+static bool has_failures(const struct kept_run *kept)
+{
+    return kept->report.failed || kept->surveyed.failure;
+}
+
 /* Runs without failures go first. web/stored.h limits the detached ones. */
 static void forget_old_runs(void)
 {
@@ -82,7 +87,7 @@ static void forget_old_runs(void)
         if (kept->ended_s == 0 || kept->has_journal)
             continue;
         count++;
-        if (!oldest || (oldest->report.failed && !kept->report.failed))
+        if (!oldest || (has_failures(oldest) && !has_failures(kept)))
             oldest = kept;
     }
     if (oldest && count > ENDED_RUNS_MAX)
@@ -249,6 +254,41 @@ void runs_note_trouble(uint64_t id, const char *text)
         return;
     replace_text(&kept->trouble, text);
     kept->serial = ++model.serial;
+}
+
+/* ---- runs of MPI ---- */
+
+void runs_take_mpi(const struct mpi_run *run)
+{
+    struct kept_run *kept = find_run(run->id);
+    if (!kept)
+        kept = create_run(run->id);
+    struct arena *arena = &kept->arena;
+    arena_reset(arena);
+    kept->tid = run->launcher;
+    kept->report = (struct run_report){.id = run->id,
+                                       .phase = run->has_ended ? PHASE_FINISHED : PHASE_WORKING};
+    kept->surveyed = (struct surveyed_run){
+        .name = need(arena_strdup(arena, run->name)),
+        .report = &kept->report,
+        .has_ranks = true,
+        .failure = run->failure ? need(arena_strdup(arena, run->failure)) : NULL,
+        .last_lines = need(arena_strdup(arena, run->last_lines))};
+    strbuf_fini(&kept->json);
+    strbuf_addf(&kept->json, "%s", run->json);
+    note_change(kept, run->has_ended);
+    forget_old_runs();
+}
+
+void runs_lose_mpi(int launcher)
+{
+    LIST_EACH_ENTRY(struct kept_run, kept, &runs, link) {
+        if (!kept->surveyed.has_ranks || kept->tid != launcher || kept->ended_s > 0)
+            continue;
+        kept->surveyed.is_lost = true;
+        note_change(kept, true);
+    }
+    forget_old_runs();
 }
 
 /* ---- runs that report ---- */

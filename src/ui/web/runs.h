@@ -16,6 +16,15 @@
 
 enum { ENDED_RUNS_MAX = 20 };
 
+/* The state of a `pvm mpirun`, from web/mpi_runs.h. */
+struct mpi_run {
+    uint64_t id;
+    int launcher;
+    bool has_ended;
+    const char *json;                        /* for its card */
+    const char *name, *failure, *last_lines; /* as in struct surveyed_run */
+};
+
 void runs_start(void);
 /* Before we leave a machine that halts: gives last reports a moment to be taken, without the
  * lock. */
@@ -38,6 +47,9 @@ void runs_forget(uint64_t id);
 /* For a detached run without files here. If it has reported its end, it is kept like a run that was
  * not detached. Otherwise it is forgotten. */
 void runs_keep_last_report(uint64_t id);
+void runs_take_mpi(const struct mpi_run *run);
+/* Marks the run of |launcher| as lost, unless it has reported its end. */
+void runs_lose_mpi(int launcher);
 void runs_take_stored(const struct stored_run *run);
 /* |rest| has its controllers and jobs. */
 void runs_take_history(const struct stored_run *run, const struct stored_history *history,

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "health/waits.h"
+#include "health/words.h"
 #include "web/model.h"
 #include "pvm3.h"
 
@@ -56,13 +57,23 @@ static const char *ask_daemon(const char *topic, int tid)
     return status < 0 ? "" : report;
 }
 
+void waits_add_members(struct strbuf *json, struct facts *wait)
+{
+    char words[128];
+    members_add(json, wait);
+    if (!want_is_of_mpi(wait))
+        return;
+    want_describe(wait, words, sizeof(words));
+    json_addf(json, "mpi:%s", words);
+}
+
 static void keep_answer(struct task *task, const char *report)
 {
     struct facts facts = {0};
     strbuf_fini(&task->wait);
     if (facts_next(&facts, &report) && str_equal(facts_text(&facts, "state", ""), "waits")) {
         json_addf(&task->wait, "{");
-        members_add(&task->wait, &facts);
+        waits_add_members(&task->wait, &facts);
         json_addf(&task->wait, "since:%.3f}", task->seen.wait.since_s);
     }
     facts_fini(&facts);

@@ -7,6 +7,10 @@
 #ifndef WEB_WAITS_H
 #define WEB_WAITS_H
 
+#include "base/facts.h"
+
+/* Appends a record of the inquiry "wait" as JSON members, for a rank with the words of `why`. */
+void waits_add_members(struct strbuf *json, struct facts *wait);
 /* Starts the threads that keep the tasks' waits, model.barriers and model.teams up to date. */
 void waits_start(void);
 

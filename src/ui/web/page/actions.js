@@ -93,6 +93,11 @@ export function orderButton(run, order, job) {
   return button(label, () => order === "cancel" ? open(label, () => argv) : runAtOnce(label, argv));
 }
 
+/** The launcher passes the signal on to its ranks.
+ * @param {Run} run */
+export const cancelRanksButton = run =>
+  button("cancel run", () => open("cancel run", () => ["kill", run.tid]));
+
 /** @param {string[]} tids */
 export function taskButtons(tids) {
   return [

@@ -24,13 +24,19 @@ function close(spans, time) {
 }
 
 /** @param {TraceEvent} event */
-function add([tid, step, name, time, ...peers]) {
+function addCall([tid, step, name, time]) {
   const row = rowOf(tid);
   rows.set(tid, row);
   close(row.calls, time);
   if (step === 0 || name === "exit") return close(row.windows, time);
   if (!isOpen(row.windows)) row.windows.push({name: "", begin: time, end: Infinity});
   if (step === 1) row.calls.push({name, begin: time, end: Infinity});
+}
+
+/** @param {TraceEvent} event */
+function add(event) {
+  const [tid, step, , time, ...peers] = event;
+  if (step !== 3) addCall(event);
   for (let i = 0; i < peers.length; i += 2) {
     const [from, to] = peers[i] > 0 ? [tid, peers[i]] : [-peers[i], tid];
     const key = `${from} ${to} ${peers[i + 1]}`;

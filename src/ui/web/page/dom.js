@@ -52,6 +52,10 @@ export function button(label, action, attributes = {}) {
   return node;
 }
 
+/** @param {string} value @param {string} label */
+export const figure = (value, label, kind = "") =>
+  element("p", [element("strong", value), element("span", ` ${label}`)], {class: kind});
+
 /** A bar of coloured parts.
  * @param {[string, number][]} parts a colour of page.css, and a fraction of the width
  * @param {Record<string, string | number>} attributes */

@@ -4,8 +4,8 @@ import {button, byId, bytes, colour, counted, element, groupBy, meter, number, p
   update} from "./dom.js";
 import {openJob, openPanel} from "./panel.js";
 import {drawRuns} from "./runs.js";
-import {ago, describe, describeJob, filteredTasks, liveRuns, matches, programOf, redraw, shownHosts,
-  stateOf, store} from "./store.js";
+import {ago, describe, describeJob, filteredTasks, labelOf, liveRuns, matches, programOf, redraw,
+  shownHosts, stateOf, store} from "./store.js";
 
 const CELLS_MAX = 10000, LISTED_MAX = 12, MAP_WIDTH_MIN = 700, NAMED_TASKS_MAX = 200;
 const JOBS_LISTED_MAX = 6;
@@ -31,11 +31,13 @@ const boxes = new Map();
 /** @type {Map<string, CanvasPattern>} */
 const patterns = new Map();
 
-/** The jobs of a run stand for its helpers, unless something is wrong with these.
+/** The card of a run stands for its ranks that have ended, and for its helpers unless something is
+ * wrong with these.
  * @param {Task} task */
 function isShown(task) {
-  if (task.end) return task.end !== "ended" && !task.dismissed;
-  return !HELPERS.includes(programOf(task)) || !WELL.includes(stateOf(task));
+  if (task.end) return task.end !== "ended" && !task.dismissed && !task.run;
+  const isHelper = HELPERS.includes(programOf(task)) || store.launchers.has(task.task);
+  return !isHelper || !WELL.includes(stateOf(task));
 }
 
 /** @param {string} host */
@@ -180,9 +182,10 @@ class Box {
       size - 2, size - 2);
   }
 
-  /** Counts by program and state. A click lists those tasks. */
+  /** Counts by program and state, but names a few ranks one by one. A click lists those tasks. */
   programItems() {
-    const groups = [...groupBy(this.tasks, task => `${programOf(task)}: ${stateOf(task)}`)];
+    const nameOf = this.tasks.length > LISTED_MAX ? programOf : labelOf;
+    const groups = [...groupBy(this.tasks, task => `${nameOf(task)}: ${stateOf(task)}`)];
     const items = groups.slice(0, LISTED_MAX).map(([label, [first, ...more]]) => element("li", [
       button(more.length ? `${number(more.length + 1)} × ${label}` : label, () => {
         if (!more.length) return openPanel(first.task);

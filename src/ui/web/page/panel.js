@@ -14,6 +14,7 @@ let dueMs = 0;
 function describeWait(wait) {
   if (wait.state === "runs") return `${wait.task} is in no call of PVM.`;
   if (wait.state !== "waits") return `${wait.task}: ${wait.state}.`;
+  if (wait.mpi) return `${wait.task} ${wait.mpi}, for ${duration(wait.for || 0)}.`;
   const tag = wait.tag === undefined ? "any tag" : `tag ${wait.tag}`;
   const object = wait.call ? `in ${wait.call} ${wait.group || wait.mailbox || ""}`.trim()
     : `for ${wait.from || "any task"}, ${tag}`;
@@ -121,7 +122,8 @@ export function drawPanel() {
   const buttons = task.end ? [] : [...taskButtons([tid]), signalButton(tid), pinButton(tid)];
   update(byId("panel-buttons"), [...buttons, button("close", closePanel)]);
   const calls = rowOf(task.id).calls.slice(-CALLS_SHOWN).map(({name, begin, end}) =>
-    `pvm_${name}, ${end < Infinity ? duration(Math.max(end - begin, 1) / 1e6) : "under way"}`);
+    `${name.replace(/^(?!MPI_)/, "pvm_")}, ` +
+    `${end < Infinity ? duration(Math.max(end - begin, 1) / 1e6) : "under way"}`);
   setText(byId("panel-calls"), calls.length ? calls : "Recorded only while Time shows the task.");
   if (performance.now() >= dueMs) fetchDetails(tid);
 }

@@ -65,7 +65,8 @@ export function drawProblems() {
   drawTeams();
   const {problems, problem_count: count} = store.last;
   const items = problems.map(problem => element("li", [
-    element("p", [element("strong", problem.title)]), element("p", problem.text),
+    element("p", [element("strong", problem.title)]),
+    ...problem.text.split("\n").map(line => element("p", line)),
     element("div", buttonsOf(problem), {class: "bar"})], {class: "bad"}));
   if (count > problems.length) items.push(element("li", `and ${count - problems.length} more`));
   update(byId("problems"), items.length ? items : [element("li", "Nothing.", {class: "dim"})]);

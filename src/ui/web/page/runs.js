@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A card for each run: its progress, the timeline of its jobs, and its failures. The closed card of
-// a run that has ended is one line.
+// A card for each run: its progress, the timeline of its jobs, and its failures, or else its ranks.
+// The closed card of a run that has ended is one line.
 import {dismiss, look, orderButton} from "./actions.js";
-import {button, byId, counted, duration, element, meter, number, update} from "./dom.js";
+import {button, byId, counted, duration, element, figure, meter, number, update} from "./dom.js";
 import {clock, Timeline} from "./jobs.js";
 import {openJob} from "./panel.js";
-import {ago, describeJob, hasJournal, isLive, matches, redraw, store, takes} from "./store.js";
+import {Ranks} from "./ranks.js";
+import {ago, describeJob, hasJournal, hasRanks, isLive, matches, redraw, store, takes}
+  from "./store.js";
 
 const OPEN_AT_FIRST = 2, FAILURES_AT_FIRST = 4, CONTROLLERS_NAMED = 3;
 
@@ -27,6 +29,7 @@ const date = seconds => new Date(seconds * 1000).toLocaleString("en-GB",
 /** @param {KeptRun} kept */
 function stateText({run, ended, stored, journal}) {
   const start = run.started || 0;
+  if (hasRanks(run) && ended && run.status === undefined) return `lost ${ago(ended)}`;
   if (!stored && ended) return `${run.state} ${ago(ended)}`;
   if (!stored && store.last.over) return `last seen ${run.state}`;
   if (!stored) return isWaiting(run) ? "waiting" : run.state;
@@ -49,10 +52,6 @@ function leftText({left, total_final: isFinal}) {
   return `${isFinal ? "" : "over "}${duration(Math.ceil(left))}`;
 }
 
-/** @param {string} value @param {string} label */
-const figure = (value, label, kind = "") =>
-  element("p", [element("strong", value), element("span", ` ${label}`)], {class: kind});
-
 /** @param {KeptRun} kept */
 function figuresOf(kept) {
   const {run} = kept, total = `${number(run.total)}${run.total_final ? "" : "+"}`;
@@ -67,11 +66,6 @@ function figuresOf(kept) {
     figure(run.rate ? rateText(run.rate) : "–", run.rate ? "" : "jobs/s"),
     figure(leftText(run), "left")];
 }
-
-/** @param {Run} run */
-const countsOf = ({done, total, failed}) => [
-  ...failed ? [element("span", `${number(failed)} failed`, {class: "alarm"})] : [],
-  element("span", `${number(done)} of ${number(total)}`, {class: "dim"})];
 
 /** @param {Run} run @param {boolean} isRunning */
 function barOf({done, failed, running, total, name}, isRunning) {
@@ -109,17 +103,6 @@ function deliveryOf({journal, trouble, ended}) {
       .map(line => element("p", line, {class: "dim"}))];
 }
 
-/** @param {KeptRun} kept */
-function buttonsOf(kept) {
-  const {run, journal} = kept, rests = run.state === "paused" || kept.ended;
-  const orders = [run.failed ? "retry" : "", rests ? "resume" : "pause", "cancel"]
-    .filter(order => takes(kept, order));
-  if (kept.stored && journal && journal.can_fetch) orders.push("fetch", "fetch --all");
-  return [...orders.map(order => orderButton(run, order)),
-    ...kept.stored ? [button("look again", () => look(run.id))] : [],
-    ...kept.ended ? [button("dismiss run", () => dismiss(run.id))] : []];
-}
-
 const lastLine = (/** @type {Job} */ job) =>
   (job.last_lines || "").trimEnd().split("\n").pop() || "";
 
@@ -129,36 +112,36 @@ const failureRow = (run, job) => element("tr", [
   element("td", job.host), element("td", job.status, {"data-state": "failed"}),
   element("td", lastLine(job), {class: "code"})]);
 
-class Card {
+/** The contents of the card of a run with jobs. */
+class Jobs {
   constructor() {
-    /** The user's choice.
-     * @type {boolean | null} */
-    this.isOpen = null;
     this.listsAll = false;
     this.hasLooked = false;
-    this.head = element("div");
     this.timeline = new Timeline();
     this.foot = element("div");
-    this.body = element("div", [this.timeline.canvas, this.foot]);
-    this.node = element("section", [this.head, this.body], {class: "card run"});
+    this.node = element("div", [this.timeline.canvas, this.foot]);
   }
 
-  /** @param {KeptRun} kept @param {boolean} isOpen */
-  headOf(kept, isOpen) {
-    const {run} = kept, state = `${isActor(kept) ? "actor, " : ""}${stateText(kept)}`;
-    const toggle = button(run.name, () => {
-      this.isOpen = !isOpen;
-      redraw();
-    }, {"aria-expanded": `${isOpen}`});
-    const name = element("h2", [toggle]), badge = element("span", state, {class: "badge"});
-    const command = element("span", run.command, {class: "code"});
-    const isBrief = kept.ended > 0 && !isOpen;
-    this.node.classList.toggle("brief", isBrief);
-    if (isBrief) return [element("div", [name, badge, command, ...countsOf(run)], {class: "bar"})];
-    return [
-      element("div", [name, badge, command, ...buttonsOf(kept)], {class: "bar"}),
-      element("div", figuresOf(kept), {class: "figures"}),
-      ...isActor(kept) ? [] : [barOf(run, isLive(kept))],
+  /** @param {KeptRun} kept */
+  countsOf({run: {done, total, failed}}) {
+    return [...failed ? [element("span", `${number(failed)} failed`, {class: "alarm"})] : [],
+      element("span", `${number(done)} of ${number(total)}`, {class: "dim"})];
+  }
+
+  /** @param {KeptRun} kept */
+  buttonsOf(kept) {
+    const {run, journal} = kept, rests = run.state === "paused" || kept.ended;
+    const orders = [run.failed ? "retry" : "", rests ? "resume" : "pause", "cancel"]
+      .filter(order => takes(kept, order));
+    if (kept.stored && journal && journal.can_fetch) orders.push("fetch", "fetch --all");
+    return [...orders.map(order => orderButton(run, order)),
+      ...kept.stored ? [button("look again", () => look(run.id))] : []];
+  }
+
+  /** @param {KeptRun} kept */
+  summaryOf(kept) {
+    return [element("div", figuresOf(kept), {class: "figures"}),
+      ...isActor(kept) ? [] : [barOf(kept.run, isLive(kept))],
       element("div", deliveryOf(kept)), element("p", remarksOf(kept), {class: "dim"})];
   }
 
@@ -195,12 +178,8 @@ class Card {
     }, {class: "link"}), ...note];
   }
 
-  /** @param {KeptRun} kept @param {boolean} isEarly among the cards */
-  draw(kept, isEarly) {
-    const isOpen = this.isOpen === null ? isEarly : this.isOpen;
-    update(this.head, this.headOf(kept, isOpen));
-    this.body.hidden = !isOpen;
-    if (!isOpen) return;
+  /** @param {KeptRun} kept */
+  draw(kept) {
     if (kept.stored && kept.run.state !== "unknown" && !kept.journal && !this.hasLooked) {
       this.hasLooked = true;
       look(kept.id);
@@ -211,10 +190,49 @@ class Card {
   }
 }
 
+class Card {
+  /** @param {Run} run */
+  constructor(run) {
+    /** The user's choice.
+     * @type {boolean | null} */
+    this.isOpen = null;
+    this.head = element("div");
+    this.contents = hasRanks(run) ? new Ranks() : new Jobs();
+    this.node = element("section", [this.head, this.contents.node], {class: "card run"});
+  }
+
+  /** @param {KeptRun} kept @param {boolean} isOpen */
+  headOf(kept, isOpen) {
+    const {run} = kept, state = `${isActor(kept) ? "actor, " : ""}${stateText(kept)}`;
+    const toggle = button(run.name, () => {
+      this.isOpen = !isOpen;
+      redraw();
+    }, {"aria-expanded": `${isOpen}`});
+    const title = [element("h2", [toggle]), element("span", state, {class: "badge"}),
+      element("span", run.command, {class: "code"})];
+    const isBrief = kept.ended > 0 && !isOpen;
+    this.node.classList.toggle("brief", isBrief);
+    if (isBrief)
+      return [element("div", [...title, ...this.contents.countsOf(kept)], {class: "bar"})];
+    const buttons = [...this.contents.buttonsOf(kept),
+      ...kept.ended ? [button("dismiss run", () => dismiss(run.id))] : []];
+    return [element("div", [...title, ...buttons], {class: "bar"}),
+      ...this.contents.summaryOf(kept)];
+  }
+
+  /** @param {KeptRun} kept @param {boolean} isEarly among the cards */
+  draw(kept, isEarly) {
+    const isOpen = this.isOpen === null ? isEarly : this.isOpen;
+    update(this.head, this.headOf(kept, isOpen));
+    this.contents.node.hidden = !isOpen;
+    if (isOpen) this.contents.draw(kept);
+  }
+}
+
 /** @param {Element} list @param {KeptRun[]} runs @param {number} openCount */
 function drawCards(list, runs, openCount) {
   runs.forEach((kept, index) => {
-    const card = cards.get(kept.run.id) || new Card(), there = list.children[index];
+    const card = cards.get(kept.run.id) || new Card(kept.run), there = list.children[index];
     cards.set(kept.run.id, card);
     if (there !== card.node) list.insertBefore(card.node, there || null);
     card.draw(kept, index < openCount);

@@ -20,6 +20,9 @@ export const store = {
   runs: new Map(),
   /** @type {Set<string>} */
   deadlocked: new Set(),
+  /** The tids of the living `pvm mpirun`.
+   * @type {Set<string>} */
+  launchers: new Set(),
   /** @type {number[][]} */
   counts: [],
   /** @type {string[][]} */
@@ -54,6 +57,7 @@ export async function request(path, body) {
   return response;
 }
 
+export const hasRanks = (/** @type {Run} */ run) => run.kind === "mpirun";
 export const hasJournal = (/** @type {Run} */ run) => Boolean(run.detached) && run.kind === "run";
 
 /** Journal and controller both tell of a job, with slightly different times.
@@ -82,6 +86,7 @@ export function merge(now) {
   store.counts = store.counts.concat(now.counts).slice(-HISTORY_S);
   store.lines = store.lines.concat(now.lines).slice(-LINES_MAX);
   store.last = now;
+  store.launchers = new Set(liveRuns().filter(hasRanks).map(run => run.tid));
 }
 
 export const ago = (time = 0) => `${duration(Math.round(store.last.now - time))} ago`;
@@ -91,8 +96,18 @@ export const programOf = (/** @type {Task} */ task) =>
   task.name.slice(task.name.lastIndexOf("/") + 1);
 export const cpuOf = (/** @type {Task} */ task) =>
   task.cpu || (task.user || 0) + (task.system || 0);
+/** As `pvm mpirun` names it; "" for other tasks.
+ * @param {Task} task */
+export const rankName = ({rank, world}) =>
+  rank === undefined ? "" : `rank ${rank}${world ? ` of spawn ${world}` : ""}`;
+export const labelOf = (/** @type {Task} */ task) =>
+  [programOf(task), rankName(task)].filter(Boolean).join(", ");
+/** Ranks stand together and in order, after the other tasks.
+ * @param {Task} a @param {Task} b */
+export const byRank = (a, b) => (a.run || "").localeCompare(b.run || "") ||
+  (a.world || 0) - (b.world || 0) || (a.rank || 0) - (b.rank || 0) || a.id - b.id;
 export const describe = (/** @type {Task} */ task) =>
-  `${task.task} “${programOf(task)}” on ${task.host}`;
+  `${task.task} “${programOf(task)}”${task.run ? ` (${rankName(task)})` : ""} on ${task.host}`;
 export const describeJob = (/** @type {Job} */ job) =>
   `${job.command || `job ${job.job}`} on ${job.host}: ${job.outcome} ${job.status}`.trim();
 /** @param {string} run @param {Job} job */
@@ -121,5 +136,5 @@ export const matches = (/** @type {string} */ text) =>
 /** The tasks that pass the filter, by tid. */
 export const filteredTasks = () => [...store.tasks.values()]
   .filter(task => !store.filter.length ||
-    matches(`${task.task} ${task.name} ${task.host} ${stateOf(task)} ${task.how || ""}`))
+    matches([task.task, task.name, rankName(task), task.host, stateOf(task), task.how].join(" ")))
   .sort((a, b) => a.id - b.id);

@@ -2,14 +2,14 @@
 // The view Tasks: a sorted table of which only the visible rows exist.
 import {button, byId, bytes, counted, duration, element, number, setText, update} from "./dom.js";
 import {openPanel} from "./panel.js";
-import {cpuOf, filteredTasks, programOf, stateOf} from "./store.js";
+import {cpuOf, filteredTasks, labelOf, stateOf} from "./store.js";
 
 const ROW_HEIGHT = 26; // as in page.css
 /** Heading, sort key and text.
  * @type {[string, (task: Task) => string | number, (task: Task) => string][]} */
 const COLUMNS = [
   ["Task", task => task.id + (task.end === "ended" ? 2 ** 32 : 0), task => task.task],
-  ["Program", programOf, programOf],
+  ["Program", task => labelOf(task).replace(/\d+/g, digits => digits.padStart(9, "0")), labelOf],
   ["Host", task => task.host, task => task.host],
   ["State", stateOf, task => task.end === "failed" ? `failed: ${task.how}` : stateOf(task)],
   ["CPU", cpuOf, task => duration(cpuOf(task))],

@@ -4,12 +4,15 @@ import {messages, rowOf, rows} from "./calls.js";
 import {button, byId, colour, counted, duration, element, number, penFor, setText, update, visible}
   from "./dom.js";
 import {openPanel} from "./panel.js";
-import {describe, filteredTasks, programOf, request, stateOf, store} from "./store.js";
+import {byRank, describe, filteredTasks, programOf, rankName, request, stateOf, store}
+  from "./store.js";
 
 const ROWS_MAX = 32, BARS_MAX = 5000, ARROWS_MAX = 2000, FITTED_CALLS = 14;
 const AXIS_HEIGHT = 24, ROW_HEIGHT = 36; // as in page.css
 const SPAN_US_MIN = 20, SPAN_US_MAX = 300e6;
 const WAITING = new Set(["recv", "trecv", "precv", "barrier", "reduce", "gather", "scatter"]);
+const WAITING_IN_MPI = new RegExp("^MPI_(M?recv|Wait|M?probe|Sendrecv|Ssend|Barrier|Bcast|Gather|" +
+  "Scatter|Reduce|(Ex)?scan|All(gather|reduce|toall)|Neighbor|Win_(fence|wait)|Finalize)", "i");
 
 /** @typedef {import("./calls.js").Span} Span */
 /** @typedef {CanvasRenderingContext2D} Pen */
@@ -38,8 +41,9 @@ function choose() {
   const rank = (/** @type {Task} */ task) =>
     store.pinned.has(task.task) ? 3 : task.end ? 0 : rows.has(task.id) ? 2 : 1;
   return filteredTasks().filter(task => rows.has(task.id) || (!task.end && task.enrolled !== 0))
+    .filter(task => !store.launchers.has(task.task) || store.pinned.has(task.task))
     .sort((a, b) => rank(b) - rank(a) || (b.messages || 0) - (a.messages || 0))
-    .slice(0, ROWS_MAX).sort((a, b) => a.id - b.id);
+    .slice(0, ROWS_MAX).sort(byRank);
 }
 
 function pause() {
@@ -89,17 +93,22 @@ function drawBackground(pen, height) {
   pen.textAlign = "left";
 }
 
+/** @param {Wait} wait */
+function describeCall(wait) {
+  if (wait.mpi) return wait.mpi.replace("waits in ", "");
+  if (wait.call) return `${wait.call} ${wait.group || wait.mailbox || ""}`.trim();
+  return `${wait.left === undefined ? "recv" : "trecv"} from ${wait.from || "any task"}, ` +
+    (wait.tag === undefined ? "any tag" : `tag ${wait.tag}`);
+}
+
 /** The call in which the task is blocked, unless the recording has it or a later one.
  * @param {Task} task @returns {Span | null} */
 function blockedCall(task) {
   const wait = store.last.waits.find(({task: tid}) => tid === task.task);
   const begin = wallUs(Number(wait && wait.since)), [last] = shownRow(task).calls.slice(-1);
   if (!wait || (last && (last.end === Infinity || last.begin > begin + 1e5))) return null;
-  const object = wait.call ? `${wait.call} ${wait.group || wait.mailbox || ""}`.trim()
-    : `${wait.left === undefined ? "recv" : "trecv"} from ${wait.from || "any task"}, ` +
-      (wait.tag === undefined ? "any tag" : `tag ${wait.tag}`);
-  return {name: `${object}, for ${duration(Math.round(store.last.now - Number(wait.since)))}`,
-    begin, end: Infinity};
+  const seconds = Math.round(store.last.now - Number(wait.since));
+  return {name: `${describeCall(wait)}, for ${duration(seconds)}`, begin, end: Infinity};
 }
 
 /** @param {Task} task */
@@ -128,7 +137,7 @@ function drawRow(pen, task, y, grain) {
   let covered = Infinity;
   for (const call of calls.filter(isInView).reverse()) { // a short call stays on top
     if (clampedX(call.begin) > covered) continue;
-    const waits = call === blocked || WAITING.has(call.name);
+    const waits = call === blocked || WAITING.has(call.name) || WAITING_IN_MPI.test(call.name);
     const length = fill(call, waits ? blue : orange, 18);
     covered = clampedX(call.begin) - grain;
     if (waits && length > 5) fill(call, card, 15, 1.5);
@@ -155,7 +164,7 @@ function drawArrows(pen) {
     : all.filter(m => m.from === selected || m.to === selected).slice(-ARROWS_MAX);
   pen.strokeStyle = colour("dim");
   for (const {from, to, sent, received} of shown) {
-    const edge = Math.sign(to - from) * 9;
+    const edge = Math.sign(Number(ys.get(to)) - Number(ys.get(from))) * 9;
     const x = xOf(received), y = Number(ys.get(to)) - edge, fromY = Number(ys.get(from)) + edge;
     const angle = Math.atan2(y - fromY, x - xOf(sent));
     pen.beginPath();
@@ -211,7 +220,8 @@ function drawControls(inView) {
     button("Zoom in", () => zoom(0.5)), button("Zoom out", () => zoom(2)), button("Fit", fit),
     button("Earlier", () => pan(-0.5)), button("Later", () => pan(0.5)),
     button("Save", save, {title: "run.json, for Perfetto"})]);
-  update(byId("time-rows"), chosen.map(task => button(`${task.task} ${programOf(task)}`,
+  update(byId("time-rows"), chosen.map(task => button(
+    `${rankName(task) || task.task} ${programOf(task)}`,
     () => openPanel(task.task), {title: describe(task), "data-state": stateOf(task)})));
   update(byId("time-table"), [
     element("tr", ["Task", "Calls in view", "Kinds"].map(text => element("th", text))),

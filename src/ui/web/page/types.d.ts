@@ -13,6 +13,8 @@ interface Task {
   id: number; task: string; name: string; host: string; memory_kib: number;
   state?: string; at?: number; cpu?: number; enrolled?: number; traced?: number; parent?: string;
   messages?: number; bytes?: number; bytes_to?: string; bytes_before?: string;
+  run?: string; rank?: number; world?: number; world_size?: number;
+  bytes_to_ranks?: string; ranks_before?: string;
   end?: "ended" | "failed" | "lost"; ended?: number; serial?: number;
   how?: string; user?: number; system?: number; dismissed?: number;
 }
@@ -35,6 +37,8 @@ interface Run {
   done: number; failed: number; running: number; total: number; total_final: boolean;
   elapsed: number; rate: number | null; left: number | null; running_jobs: Job[]; failures: Job[];
   excluded?: {host: string; reason: string}[];
+  /** Only of the kind "mpirun": console/launch/web_report.h. */
+  ranks?: number; status?: number; culprit?: string; last_lines?: string;
 }
 
 /** One that has followed the first. */
@@ -56,7 +60,8 @@ interface KeptRun {
 /** An answer has only the new jobs, and the fields from |run| on only if the run has changed. */
 type RunNews = Pick<KeptRun, "id" | "ended" | "jobs"> & Partial<KeptRun>;
 
-/** Tid, step (0: a window closed, 1: entry, 2: exit), call, time, then peers and sequences. */
+/** Tid, step (0: a window closed, 1: entry, 2: exit, 3: a message within a call), call, time, then
+ * peers and sequences. */
 type TraceEvent = [number, number, string, number, ...number[]];
 
 interface Now {
@@ -70,6 +75,7 @@ interface Now {
 interface Wait {
   task: string; state: string; from?: string; tag?: number; for?: number; call?: string;
   group?: string; mailbox?: string; unread_kinds?: string; left?: number; since?: number;
+  mpi?: string;
 }
 
 interface Panel { task: Task; output: string; chain: Wait[] }
