@@ -75,7 +75,7 @@ if platform == 'linux'
   open_map = meson.project_source_root() / 'src/common/system/linux/open_library.map'
   open_hook = shared_module('pvm-opens', open_sources, '../common/base/open_record.c',
     '../common/system/linux/open_hook.c', '../common/system/linux/open_hook_descriptors.c',
-    '../common/system/linux/open_hook_fortran.c',
+    '../common/system/linux/open_hook_fortran.c', '../common/system/linux/open_hook_r.c',
     '../common/system/linux/open_hook_programs.c', '../common/system/linux/open_library.c',
     '../common/system/linux/open_tracks.c', link_depends: open_map,
     gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir,

@@ -108,7 +108,7 @@ enum open_mark {
     OPEN_LAST_SEARCH = OPEN_LAST_MISS
 };
 
-/* Flags are only added, except that the look with which R begins an append is taken back. "First"
+/* Flags are only added, except that the look with which R opens a file is taken back. "First"
  * means before we changed its name or contents. */
 enum open_flag {
     /* The name at its first use. */
@@ -149,7 +149,10 @@ enum open_flag {
     OPEN_HAS_MADE_DIRECTORY = 1 << 27,
     OPEN_HAS_REMOVED = 1 << 28,     /* at some time; OPEN_REMOVED tells whether it is gone */
     OPEN_HAS_RENAMED = 1 << 29,     /* it was removed by a rename */
-    OPEN_HAS_CHANGED_MODE = 1 << 30 /* or owner, or times */
+    OPEN_HAS_CHANGED_MODE = 1 << 30, /* or owner, or times */
+
+    /* The program has asked for the length of the file, which was empty and open for appending. */
+    OPEN_HAS_MEASURED = 1U << 31
 };
 
 enum {
@@ -219,6 +222,7 @@ enum open_event {
     OPEN_EXECUTES,
     OPEN_LOOKS,
     OPEN_MISSES,
+    OPEN_MEASURES,
     OPEN_FINDS_NOTHING,
     OPEN_REMOVES_NOTHING,
     OPEN_LOCKS,

@@ -21,7 +21,7 @@ def launch(site, apart, command, script, env=None):
     project = disk / "project"
     project.mkdir(parents=True)
     (project / "input").write_text("old\n")
-    (site.tmp / "hooks/task").write_text(f'[ $node = "$SLURMD_NODENAME" ] || enter=$PWD/on-$node')
+    (site.tmp / "hooks/task").write_text('[ $node = "$SLURMD_NODENAME" ] || enter=$PWD/on-$node')
     for node in "c1", "c2":
         setup = f"hostname {node}; cd /" + f"; mount -t tmpfs none {disk}" * (node in apart)
         enter = site.tmp / f"on-{node}"

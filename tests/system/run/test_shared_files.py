@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Jobs that write the same file end as they could have on one computer, or the run fails."""
 import os
+import re
 import shutil
 import signal
 
@@ -17,6 +18,7 @@ pytestmark = [pytest.mark.seconds(15)]
 QUIET = ""
 COUNT = "n=$(cat n); echo $((n + {})) >n"
 SQL = "import sqlite3; sqlite3.connect('db').execute('create table t (x)')"
+ROWS = "import sys\\nwith open('r', 'a') as f: %s; print(sys.argv[1], file=f)\\n"
 # (line, output, status, part of the messages). RUN uses copies alone, and one job at a time.
 LINES = [
     # Appends.
@@ -33,6 +35,12 @@ LINES = [
     ("echo h >r; RUN '[ -s r ] || echo h >r; echo {} >>r' ::: 1 2; cat r", "h\n1\n2\n", 0, QUIET),
     ("RUN 'echo {} | grep 2 >>r; :' ::: 1 2 3; cat r; ls", "2\nr\n", 0, QUIET),
     ("echo 0 >r; RUN --return r 'echo {} >>r' ::: 1 2; cat r", "0\n1\n2\n", 0, QUIET),
+    (f"""printf "{ROWS.replace("%s", "print(0, file=f)")}" >s; RUN python3 -S s ::: 1 2; cat r""",
+     "0\n1\n0\n2\n", 0, QUIET),
+    (f"""printf "{ROWS.replace("%s", "f.tell()")}" >s; RUN python3 -S s ::: 1 2; cat r""",
+     "1\n2\n", 0, QUIET),
+    ("echo 'open F, q(>>r); print F qq(0\\n@ARGV\\n)' >s; RUN perl s ::: 1 2; cat r",
+     "0\n1\n0\n2\n", 0, QUIET),
     # Each attempt adds its lines once, and the next finds its files.
     ("RUN --retries 2 'echo {} >>r; [ -s m{} ] || ! echo 1 >m{}' ::: 1 2 3; sort r",
      "1\n1\n2\n2\n3\n3\n", 0, None),
@@ -56,6 +64,10 @@ LINES = [
     ("mkdir o; echo 0 >o/r; echo o >.pvmignore"
      "; RUN '[ -d o ] && rm -r o; mkdir o; echo {} >>o/r' ::: 1; echo $?; cat o/r", "255\n0\n", 0,
      "without having your version"),
+    ("echo 0 >r.txt; : >a.txt; echo r.txt >.pvmignore; RUN 'rm *.txt; echo {} >>r.txt' ::: 1"
+     "; echo $?; cat r.txt", "255\n0\n", 0, "without having your version"),
+    (f"""printf "{ROWS.replace("%s", "f.tell() or print(0, file=f)")}" >s
+         RUN python3 -S s ::: 1 2; echo $?; cat r""", "255\n0\n1\n", 0, "header line"),
     (f"echo 0 >n; RUN '{COUNT}' ::: 1 1; echo $?; cat n n.job2", "255\n1\n1\n", 0,
      "job 2 on north read and then changed n, which job 1 has changed too; its version is stored "
      "as n.job2. Give each job a file of its own; if the versions may differ, pass --per-host 'n'"),
@@ -147,6 +159,34 @@ def test_r_appends_unless_it_checks_for_a_header(corner):
               "echo $?; cat r h", "255\n" + "x\n" * 4 + "header\n", err="and then wrote h")
 
 
+def test_r_overwrites_unless_it_checks_for_the_file(corner):
+    if not shutil.which("Rscript"):
+        pytest.skip("it needs R")
+    corner.write("s.R", """
+        job <- commandArgs(TRUE)
+        cat(job, file="a"); writeLines(job, "b"); saveRDS(job, "c")
+        if (!file.exists("d")) made <- file.create("d")
+        cat(job, file="d", append=TRUE)""")
+    done = corner.sh("pvm run -kj1 --only-hosts -S north Rscript --default-packages=base s.R "
+                     "::: 1 2; echo $?; cat a b", "255\n11\n", err="stored as a.job2")
+    assert re.findall(r"(\w+), which job", done.err) == ["d"]
+
+
+@pytest.mark.parametrize("is_empty", ["ftell(file) == 0", "!fstat(fileno(file), &s) && !s.st_size"])
+def test_a_header_for_an_empty_file_is_not_repeated(corner, is_empty):
+    corner.write("w.c", """
+        #include <stdio.h>
+        #include <sys/stat.h>
+        int main(int count, char **words) {
+            struct stat s;
+            FILE *file = fopen("r", "a");
+            fprintf(file, "%%s%%s\\n", %s ? "h\\n" : "", words[1]);
+        }""" % is_empty)
+    run = "pvm run -kj1 --only-hosts -S north ./w :::"
+    corner.sh(f"cc w.c -o w; {run} 1 2", status=255, err="write the header line beforehand")
+    corner.sh(f"{run} 3 4; cat r", "h\n1\n3\n4\n")
+
+
 def test_jobs_here_and_in_copies_append_at_once(corner):
     corner.sh("seq 120 | pvm run -j2 -S :,north,south 'echo {} >>r; hostname' | sort -u | wc -l; "
               "sort -n r | cmp - <(seq 120); ls", "3\nr\n", err=QUIET)
@@ -176,6 +216,19 @@ def test_a_job_here_that_overwrites_a_returned_count_fails(corner):
     run = meet(corner, "n=$(cat n); WAIT; echo $((n + 1)) >n", COUNT.format(1),
                lambda: corner.sh("cat n", status=None, err=None).out == "1\n")
     corner.end(run, status=255, err="read and then changed n, which job")
+
+
+def test_a_job_here_that_repeats_a_returned_header_fails(corner):
+    corner.write("rows.py", """
+        import os
+        with open("r", "a") as file:
+            header = "" if file.tell() else "h\\n"
+            os.system(os.getenv("PAUSE", ""))
+            print(header + str(os.getpid()), file=file)""")
+    run = meet(corner, "mkfifo in out; PAUSE='echo >out; cat in' "
+               "python3 -S rows.py & cat out >/dev/null; WAIT; : >in; wait; rm in out",
+               "python3 -S rows.py", lambda: corner.read("r"))
+    corner.end(run, status=255, err="write the header line beforehand")
 
 
 def test_a_job_here_may_make_the_index_that_has_come_back(corner):

@@ -162,6 +162,35 @@ static bool has_cleared_place(struct uses *uses, const struct open_entry *entry)
     return has_flags_above(uses, entry, OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_REMOVED);
 }
 
+/* True if it has listed the directory of |entry|, and removed an old file there, before it used
+ * that entry. */
+static bool has_removed_by_wildcard(const struct open_record *record,
+                                    const struct open_entry *entry)
+{
+    char listing[PATH_BYTES];
+    const char *name = open_entry_name(record, entry);
+    const size_t length = (size_t)(program_last_name(name) - name);
+    const struct open_entry *listed = open_record_lookup(
+        record, path_format(listing, "%.*s.", (int)length, name));
+    if (!listed || !(listed->flags & OPEN_HAS_LISTED))
+        return false;
+    for (const struct open_entry *other = listed; (other = open_record_next(record, other));) {
+        const char *its = open_entry_name(record, other);
+        if (other == entry)
+            break;
+        if (other->flags & OPEN_EXISTED && other->flags & OPEN_HAS_REMOVED &&
+            strncmp(its, name, length) == 0 && program_last_name(its) == its + length)
+            return true;
+    }
+    return false;
+}
+
+static bool may_have_cleared(const struct uses *uses, const struct open_entry *entry)
+{
+    return has_flags_above(uses, entry, OPEN_HAS_MISSED) ||
+           has_removed_by_wildcard(uses->record, entry);
+}
+
 /* ---- sets of uses ---- */
 
 /* After `rm -f NAME`, no look for that name can have another answer. */
@@ -175,6 +204,7 @@ static unsigned set_of_flags(uint32_t flags)
                  {OPEN_HAS_READ_OLD, USE_READS},
                  {OPEN_HAS_MISSED, USE_MISSES},
                  {OPEN_HAS_LOOKED_FIRST, USE_FINDS},
+                 {OPEN_HAS_MEASURED, USE_MEASURES},
                  {OPEN_HAS_EXCLUDED, USE_CLAIMS},
                  {OPEN_HAS_LOCKED, USE_LOCKS}};
     unsigned set = USE_CHANGES;
@@ -224,8 +254,8 @@ static unsigned set_of_entry(struct uses *uses, const struct open_entry *entry, 
         set |= set_of_ensured(entry, set);
     if (is_new && entry && has_cleared_place(uses, entry))
         return USE_CHANGES | USE_REPLACES;
-    if (is_new && entry && set & USE_APPENDS && has_flags_above(uses, entry, OPEN_HAS_MISSED))
-        set |= USE_MISSES_DIRECTORY;
+    if (is_new && entry && set & USE_APPENDS && may_have_cleared(uses, entry))
+        set |= USE_MAY_CLEAR;
     if (is_new && set & USE_CLAIMS && entry)
         set = set_of_claimed(uses, entry, path, status, set);
     if (is_new && set & USE_MISSES && !(set & (USE_APPENDS | USE_CLAIMS | USE_LOCKS)) &&

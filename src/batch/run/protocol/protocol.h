@@ -253,7 +253,8 @@ enum use_flag {
     USE_FINDS = 32,   /* it has asked for the file's status before it changed it */
     USE_CLAIMS = 64,  /* it has created the file exclusively */
     USE_LOCKS = 128,
-    USE_MISSES_DIRECTORY = 256 /* it has looked in vain for a directory above the file */
+    USE_MAY_CLEAR = 256, /* it might have removed an older file of that name, had that been sent */
+    USE_MEASURES = 512   /* it has asked for the length of the empty file before it appended */
 };
 
 /* As |sent_mtime_ns|: the job had the folder without its files, so this replaces none. */

@@ -10,6 +10,8 @@
 #include "run/util/tree.h"
 
 #include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const char *name_of(const struct unpacking *unpacking)
@@ -49,6 +51,34 @@ static struct writer writer_of(const struct file_note *note)
     return dash && str_equal(dash, "-shm") ? (struct writer){} : writer_of_note(note);
 }
 
+/* True if the first line of |path| is also that of the file |added|, or without one occurs in
+ * |path| again. */
+static bool repeats_first_line(const char *path, const char *added)
+{
+    FILE *file = fopen(path, "re"), *other = added ? fopen(added, "re") : file;
+    char *first = nullptr, *line = nullptr;
+    size_t first_room = 0, room = 0;
+    const ssize_t length = file && other ? getline(&first, &first_room, file) : -1;
+    bool is_repeated = false;
+    for (ssize_t got; length > 0 && !is_repeated && (got = getline(&line, &room, other)) > 0;) {
+        is_repeated = got == length && memcmp(line, first, (size_t)length) == 0;
+        if (added)
+            break;
+    }
+    free(first);
+    free(line);
+    if (added && other)
+        (void)fclose(other);
+    if (file)
+        (void)fclose(file);
+    return is_repeated;
+}
+
+static bool has_measured_nothing(struct writer writer)
+{
+    return writer.uses & USE_MEASURES && !writer.had_bytes;
+}
+
 static uint64_t rival_of(const struct unpacking *unpacking)
 {
     const struct file_writers writers = write_log_writers(name_of(unpacking));
@@ -79,6 +109,9 @@ struct writers_facts writers_gather(const struct unpacking *unpacking,
     facts.can_join = !note->source && note->linked.length == 0 &&
                      (is_absent || S_ISREG(unpacking->ours.st_mode));
     facts.extends = facts.ours == OURS_OLDER && file_receiver_extends(&unpacking->receiver);
+    facts.has_header = has_measured_nothing(facts.writer) && facts.can_join && !is_absent &&
+                       repeats_first_line(unpacking->receiver.path.text,
+                                          strbuf_text(&unpacking->receiver.draft));
     facts.is_misfit = placement->is_misfit;
     facts.is_blocked = facts.ours >= OURS_STORED &&
                        (placement->is_withheld || !S_ISREG(unpacking->ours.st_mode));
@@ -105,6 +138,8 @@ static const char *deed_of(const struct file_note *note)
         return "exclusively created";
     if (note->uses & (USE_MISSES | USE_FINDS))
         return "checked for and then wrote";
+    if (note->uses & USE_MEASURES)
+        return "asked for the length of and then wrote";
     return note->uses & USE_APPENDS ? "appended to" : "changed";
 }
 
@@ -129,10 +164,10 @@ static void describe_remedy(const struct unpacking *unpacking, enum ours ours, s
     else
         text_addf(text, ". Give each %s a file of its own", is_call ? "call" : "job");
     if (ours != OURS_OLDER && note->uses & USE_APPENDS && !(note->uses & USE_READS) &&
-        note->uses & (USE_MISSES | USE_FINDS))
+        note->uses & (USE_MISSES | USE_FINDS | USE_MEASURES))
         text_addf(text, ", or write the header line beforehand");
-    text_addf(text, "; if the versions may differ, pass %s%s%s",
-              is_call ? "per_host=\"" : "--per-host '", note->name.text, is_call ? "\"" : "'");
+    text_addf(text, "; if the versions may differ, pass ");
+    text_addf(text, is_call ? "per_host=\"%s\"" : "--per-host '%s'", note->name.text);
 }
 
 static void report_conflict(struct unpacking *unpacking, uint64_t rival, enum ours ours)
@@ -259,6 +294,8 @@ void writers_judge_in_place(struct unpacking *unpacking)
                             (job->assigned_us ? job->assigned_us : job->result.start_us);
     facts.is_equal = facts.has_overlap && digest_is_known(writers.digest) &&
                      stat(name, &status) == 0 && file_has_digest(name, &status, writers.digest);
+    facts.has_header = facts.has_overlap && has_measured_nothing(facts.writer) &&
+                       repeats_first_line(name, nullptr);
     if (!common.is_waived && writers_in_place_conflicts(&facts)) {
         report_conflict(unpacking, writers.returned_job, OURS_UNKNOWN);
         return;

@@ -97,13 +97,12 @@ static bool conflicts(const struct writers_facts *facts)
     return facts->has_rival && facts->ours != OURS_ABSENT && facts->ours != OURS_EQUAL;
 }
 
-/* A job that had found the directory of an older file might have removed it first. */
 static bool appends_blindly(const struct writers_facts *facts)
 {
     const struct writer writer = facts->writer;
-    return writer_kind_of(writer) == WRITER_APPENDS &&
+    return writer_kind_of(writer) == WRITER_APPENDS && !facts->has_header &&
            !(facts->is_gone && has_any(writer, USE_FINDS)) &&
-           !(facts->ours == OURS_OLDER && has_any(writer, USE_MISSES_DIRECTORY));
+           !(facts->ours == OURS_OLDER && has_any(writer, USE_MAY_CLEAR));
 }
 
 enum writers_verdict writers_decide(const struct writers_facts *facts)
@@ -135,6 +134,6 @@ bool writers_in_place_conflicts(const struct in_place_facts *facts)
     if (!facts->has_overlap || kind == WRITER_UNKNOWN || kind == WRITER_OVERWRITES)
         return false;
     if (kind == WRITER_APPENDS)
-        return facts->is_beside;
+        return facts->is_beside || facts->has_header;
     return !facts->is_equal || !is_plain_creation(facts->writer);
 }

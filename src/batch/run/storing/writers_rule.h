@@ -36,6 +36,7 @@ struct writers_facts {
     bool is_gone;    /* the job was sent ours, which has been removed since */
     bool extends;    /* theirs begins with all bytes of ours */
     bool can_join;   /* the job had a plain file to itself, and ours is plain or absent */
+    bool has_header; /* with USE_MEASURES: theirs begins with the first line of ours */
     bool is_misfit;  /* as in struct placement_facts */
     bool is_blocked; /* ours is no plain file, or the job could not be sent it */
     bool is_waived;  /* by --per-host */
@@ -48,6 +49,7 @@ struct in_place_facts {
     bool has_overlap; /* another job's version has come back since this job started */
     bool is_beside;   /* and was stored beside the name */
     bool is_equal;    /* that version equals the file as it is now */
+    bool has_header;  /* with USE_MEASURES: the file has its first line twice */
 };
 
 enum writers_verdict {

@@ -6,10 +6,10 @@
 #include "system/linux/open_calls.h"
 #include "system/linux/open_hook_fortran.h"
 #include "system/linux/open_hook_programs.h"
+#include "system/linux/open_hook_r.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -62,66 +62,13 @@ long hook_syscall(long number, ...) AS("syscall");
         presence > 0 ? NEXT(name)(__VA_ARGS__) : (int)NEXT(syscall)(SYS_##name, __VA_ARGS__);      \
     }))
 
-/* ---- looks that steer nothing ---- */
-
-#pragma weak dladdr
-
-/* Only R has it. */
-__attribute__((weak, visibility("default"))) const char *R_ExpandFileName(const char *name);
-
-/* An entry as it was before this thread's last stat(), and the tick of that call. */
-static thread_local struct {
-    uint32_t id, flags, tick;
-    struct open_moment earlier;
-} last_look __attribute__((tls_model("initial-exec")));
-
-/* gfortran asks whether the file that it opens is open already, and R whether it is a pipe. */
+/* gfortran asks whether the file that it opens is open already. */
 static int after_stat(const char *path, int status)
 {
-    struct view *view = library_view();
     struct call call = call_here(CALL_LOOK, path);
-    const int saved_errno = errno, failure = status < 0 ? errno : 0;
-    if (fortran_is_opening())
-        return status;
-    if (!R_ExpandFileName || failure == EFAULT || !view->record || view->record->site_count > 0 ||
-        names_is_left_out(view, path, 0) || !view_enter(view)) {
-        notes_after(view, &call, failure);
-        return status;
-    }
-    last_look.id = names_find(view, call.at, failure == ENOENT ? NAME_IS_MISSING : NAME_FOLLOWS);
-    const struct open_entry *entry = last_look.id ? view_entry(view, last_look.id) : nullptr;
-    if (entry) {
-        last_look.flags = entry->flags;
-        last_look.earlier = entry->moments[OPEN_LAST_LOOK];
-    }
-    notes_after(view, &call, failure);
-    last_look.tick = entry ? view_entry(view, last_look.id)->moments[OPEN_LAST_USE].tick : 0;
-    view_leave(view);
-    errno = saved_errno;
+    if (!fortran_is_opening())
+        r_note_stat(&call, status < 0 ? errno : 0);
     return status;
-}
-
-static bool is_called_by_r(const void *caller, uint32_t id)
-{
-    Dl_info of_caller, of_r;
-    return id && id == last_look.id && dladdr && dladdr(caller, &of_caller) &&
-           dladdr(__extension__(const void *) R_ExpandFileName, &of_r) &&
-           of_caller.dli_fbase == of_r.dli_fbase;
-}
-
-/* R's connections have these modes. A script's own look comes before the one that is forgotten. */
-static void forget_look(uint32_t id, const char *mode)
-{
-    struct view *view = library_view();
-    if ((strcmp(mode, "a") != 0 && strcmp(mode, "at") != 0) || !view_enter(view))
-        return;
-    struct open_entry *entry = view_entry(view, id);
-    if (entry->moments[OPEN_LAST_USE].tick == last_look.tick) {
-        entry->flags &= last_look.flags |
-                        ~(uint32_t)(OPEN_HAS_MISSED | OPEN_HAS_LOOKED | OPEN_HAS_LOOKED_FIRST);
-        entry->moments[OPEN_LAST_LOOK] = last_look.earlier;
-    }
-    view_leave(view);
 }
 
 /* ---- opening ---- */
@@ -234,8 +181,7 @@ static int after_temporary(const char *path, int fd)
     HOOK(FILE *, fopen##size, const char *path, const char *mode)                                  \
     {                                                                                              \
         struct call call = before_open(AT_FDCWD, path, flags_of_stream(mode));                     \
-        if (is_called_by_r(__builtin_return_address(0), call.id))                                  \
-            forget_look(call.id, mode);                                                            \
+        r_note_fopen(__builtin_return_address(0), call.id, mode);                                  \
         return after_stream(&call, NEXT(fopen##size)(path, mode));                                 \
     }                                                                                              \
     HOOK(FILE *, freopen##size, const char *path, const char *mode, FILE *stream)                  \
@@ -359,7 +305,6 @@ HOOK(int, fchdir, int fd)
 /* ---- listing a directory ---- */
 
 /* Python's stable interface, if this is Python. */
-#define WEAK __attribute__((weak, visibility("default")))
 WEAK int Py_IsInitialized(void);
 WEAK int PyGILState_Ensure(void);
 WEAK void PyGILState_Release(int state);
@@ -369,11 +314,8 @@ WEAK int PyUnicode_CompareWithASCIIString(void *text, const char *other);
 
 static bool is_called_by_python(const void *caller)
 {
-    Dl_info of_caller, of_python;
-    return Py_IsInitialized && PyUnicode_CompareWithASCIIString && dladdr &&
-           dladdr(caller, &of_caller) &&
-           dladdr(__extension__(const void *) Py_IsInitialized, &of_python) &&
-           of_caller.dli_fbase == of_python.dli_fbase;
+    return Py_IsInitialized && PyUnicode_CompareWithASCIIString &&
+           library_is_in_one_object(caller, __extension__(const void *) Py_IsInitialized);
 }
 
 /* Asks Python which module is listing. It has released its lock just for this call, so it is safe

@@ -3,11 +3,14 @@
 #undef _FORTIFY_SOURCE
 #undef _FILE_OFFSET_BITS
 #undef _TIME_BITS
+#include "system/linux/open_hook_r.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -67,6 +70,79 @@ HOOK(ssize_t, copy_file_range, int from, void *from_at, int to, void *to_at, siz
 {
     return after_write(
         to, after_read(from, NEXT(copy_file_range)(from, from_at, to, to_at, count, flags)));
+}
+
+/* ---- questions for a file's length ---- */
+
+WEAK int Py_IsInitialized(void);
+WEAK void perl_construct(void *interpreter);
+
+/* How many of them a runtime asks by itself when it opens a file for appending. */
+static unsigned count_routine_questions(const void *caller)
+{
+    if (Py_IsInitialized)
+        return 4;
+    if (perl_construct)
+        return 3;
+    return library_is_in_program(caller) ? 0 : 1;
+}
+
+/* A program may write a header line because of the answer. R asks by itself at many points. */
+static void note_question(int fd, const void *caller)
+{
+    const uint32_t id = tracks_awaited_id(fd);
+    if (!id || r_is_running())
+        return;
+    const int saved_errno = errno;
+    const unsigned count = tracks_count_question(library_view(), fd);
+    if (count > 0 && count > count_routine_questions(caller))
+        notes_event(library_view(), id, OPEN_MEASURES);
+    errno = saved_errno;
+}
+
+static void note_fstat(int fd, const void *caller)
+{
+    r_note_fstat(tracks_awaited_id(fd));
+    note_question(fd, caller);
+}
+
+static void note_tell(FILE *stream, const void *caller)
+{
+    const int saved_errno = errno, fd = fileno(stream);
+    errno = saved_errno;
+    note_question(fd, caller);
+}
+
+/* Programs that were built before glibc 2.33 call the name with an x. */
+#define QUESTION_HOOKS(size)                                                                       \
+    HOOK(int, fstat##size, int fd, void *to)                                                       \
+    {                                                                                              \
+        note_fstat(fd, __builtin_return_address(0));                                               \
+        return NEXT(fstat##size)(fd, to);                                                          \
+    }                                                                                              \
+    HOOK(int, __fxstat##size, int version, int fd, void *to)                                       \
+    {                                                                                              \
+        note_fstat(fd, __builtin_return_address(0));                                               \
+        return NEXT(__fxstat##size)(version, fd, to);                                              \
+    }                                                                                              \
+    HOOK(off_t, lseek##size, int fd, off_t distance, int origin)                                   \
+    {                                                                                              \
+        note_question(fd, __builtin_return_address(0));                                            \
+        return NEXT(lseek##size)(fd, distance, origin);                                            \
+    }                                                                                              \
+    HOOK(off_t, ftello##size, FILE *stream)                                                        \
+    {                                                                                              \
+        note_tell(stream, __builtin_return_address(0));                                            \
+        return NEXT(ftello##size)(stream);                                                         \
+    }
+
+QUESTION_HOOKS()
+QUESTION_HOOKS(64)
+
+HOOK(long, ftell, FILE *stream)
+{
+    note_tell(stream, __builtin_return_address(0));
+    return NEXT(ftell)(stream);
 }
 
 /* ---- copying and closing ---- */

@@ -8,12 +8,15 @@
 #include "system/linux/open_tracks.h"
 #include "system/linux/open_program.h"
 
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <link.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#pragma weak dladdr
 
 #define PER_THREAD static thread_local __attribute__((tls_model("initial-exec")))
 
@@ -140,6 +143,18 @@ static void *find_function(const char *name, bool is_old)
 bool library_has(const char *name)
 {
     return find_function(name, false) != nullptr;
+}
+
+bool library_is_in_one_object(const void *one, const void *other)
+{
+    Dl_info of_one, of_other;
+    return dladdr && dladdr(one, &of_one) && dladdr(other, &of_other) &&
+           of_one.dli_fbase == of_other.dli_fbase;
+}
+
+bool library_is_in_program(const void *address)
+{
+    return first_object() && library_is_in_one_object(address, first_object()->l_ld);
 }
 
 static long fail_as_missing(void)

@@ -11,6 +11,7 @@ struct next {
     void *_Atomic function;
 };
 
+#define WEAK __attribute__((weak, visibility("default")))
 #define AS(name) __asm__(name) __attribute__((visibility("default")))
 
 /* Declares hook_|name|, which the program calls as |name|, and begins its definition. */
@@ -69,6 +70,9 @@ struct next {
 
 void *library_find(struct next *next, const char *name, bool is_old);
 bool library_has(const char *name);
+/* True if both addresses are in the program, or in the same shared library. */
+bool library_is_in_one_object(const void *one, const void *other);
+bool library_is_in_program(const void *address);
 
 /* The view of this process, or one without a record while this thread is paused. */
 struct view *library_view(void);

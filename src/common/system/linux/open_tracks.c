@@ -31,7 +31,10 @@ struct map {
 };
 
 static _Atomic uint32_t tracks[TRACKED_MAX]; /* by descriptor */
-static _Atomic bool rewrites[TRACKED_MAX];   /* it is UNIT_REWRITES */
+static struct {
+    _Atomic uint8_t use; /* enum unit_use */
+    _Atomic uint8_t question_count;
+} details[TRACKED_MAX];
 static _Atomic int track_end;
 static struct map maps[MAPS_MAX];
 static _Atomic size_t map_count; /* of those in use */
@@ -78,8 +81,8 @@ static void set_track(struct view *view, int fd, uint32_t track)
     }
     for (int end = track_end; end <= fd && !atomic_compare_exchange_weak(&track_end, &end, fd + 1);)
         continue;
-    if (rewrites[fd])
-        rewrites[fd] = false;
+    if (details[fd].use || details[fd].question_count)
+        details[fd].use = details[fd].question_count = 0;
     change_hold(view, track, true);
     change_hold(view, atomic_exchange(&tracks[fd], track), false);
 }
@@ -109,8 +112,7 @@ void tracks_declare(struct view *view, int fd, enum unit_use use)
         return;
     if (use == UNIT_APPENDS)
         tracks[fd] |= APPENDS;
-    else
-        rewrites[fd] = true;
+    details[fd].use = (uint8_t)use;
 }
 
 void tracks_streamed(struct view *view, int fd, bool reads, bool writes)
@@ -270,11 +272,28 @@ void tracks_wrote(struct view *view, int fd, size_t written_bytes)
     const int saved_errno = errno;
     const struct open_entry *entry = view_entry(view, id_of(track));
     const bool appends = track & APPENDS || is_append(view, fd, entry, written_bytes);
-    if (rewrites[fd] && !appends && !(entry->flags & OPEN_HAS_READ))
+    if (details[fd].use == UNIT_REWRITES && !appends && !(entry->flags & OPEN_HAS_READ))
         view_note(view, id_of(track), OPEN_EMPTIES);
     note_transfer(view, fd, FOLLOWS_WRITES, appends ? OPEN_APPENDS : OPEN_OVERWRITES);
     view_leave(view);
     errno = saved_errno;
+}
+
+uint32_t tracks_awaited_id(int fd)
+{
+    return track_of(fd) & FOLLOWS_WRITES ? id_of(track_of(fd)) : 0;
+}
+
+unsigned tracks_count_question(struct view *view, int fd)
+{
+    const uint32_t track = track_of(fd);
+    if (!(track & APPENDS) || details[fd].use != UNIT_UNKNOWN || !view_enter(view))
+        return 0;
+    const struct open_entry *entry = view_entry(view, id_of(track));
+    const bool is_open = entry->first.size_bytes == 0 &&
+                         !(entry->flags & (OPEN_HAS_WRITTEN | OPEN_HAS_MEASURED));
+    view_leave(view);
+    return is_open ? ++details[fd].question_count : 0;
 }
 
 /* Fortran also cuts a file off behind what it has just appended. */

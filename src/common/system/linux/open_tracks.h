@@ -30,6 +30,11 @@ void tracks_end_stream(struct view *view, uint32_t track);
 bool tracks_is_followed(int fd);
 void tracks_read(struct view *view, int fd);
 void tracks_wrote(struct view *view, int fd, size_t written_bytes);
+/* The entry of a descriptor whose writes are still followed, or 0. */
+uint32_t tracks_awaited_id(int fd);
+/* Counts a question for the length or position of |fd|, and returns how many there have been. It
+ * returns 0 unless that is an empty file with O_APPEND, to which nothing was written. */
+unsigned tracks_count_question(struct view *view, int fd);
 /* Notes the writes that the file's size and time show. */
 void tracks_compare(struct view *view, int fd);
 /* For a lock or change, which is |kind| as a call and |event| for the record. */
