@@ -38,7 +38,7 @@ if have_recorder
   open_sources = files('linux/open_calls.c', 'linux/open_names.c', 'linux/open_notes.c',
                        'linux/open_program.c', 'linux/open_view.c')
   system_sources += open_sources + files('linux/open_attach.c', 'linux/open_watched.c',
-                                         'linux/open_watcher.c')
+                                         'linux/open_tracer.c', 'linux/open_watcher.c')
 else
   system_sources += files('posix/open_attach.c')
 endif

@@ -10,6 +10,7 @@ import sys
 
 import pytest
 
+import fakessh
 from pvmtest import wait_until
 
 pytestmark = pytest.mark.newer
@@ -43,11 +44,11 @@ class Bench:
         subprocess.run(["cc", "-xc", "-", "-o", name, *options], input=text, text=True, check=True,
                        cwd=self.directory)
 
-    def jobs(self, *command, sites=0, status=0):
+    def jobs(self, *command, sites=0, status=0, before=()):
         report = self.top / "report"
         report.unlink(missing_ok=True)
-        done = subprocess.run([self.program, str(sites), report, *command], cwd=self.directory,
-                              env=self.env, capture_output=True, text=True, timeout=120)
+        done = subprocess.run([*before, self.program, str(sites), report, *command], text=True,
+                              cwd=self.directory, env=self.env, capture_output=True, timeout=120)
         assert (done.returncode, done.stderr) == (status, "")
         self.output = done.stdout
         records = []
@@ -289,6 +290,33 @@ def test_without_seccomp_a_static_program_runs_and_is_a_gap(bench, uses):
     bench.run(uses("static"), "exec", bench.program, "0", inner, uses("static"), "write:out")
     assert (bench.directory / "out").exists()
     assert f"{uses('static')} is a static, Go or 32-bit program" in inner.read_text()
+
+
+def test_under_yama_the_watcher_traces_children_which_keep_their_signals(bench, uses):
+    """Only the setting is imitated. Yama lets a tracer read, and otherwise only an ancestor."""
+    if not fakessh.has_namespaces():
+        pytest.skip("needs user namespaces")
+    bench.write("in")
+    yama = fakessh.in_namespaces("m", "mount -t tmpfs none /proc/sys/kernel; cd /proc/sys/kernel; "
+                                 "mkdir yama; echo 1 >yama/ptrace_scope; cd $OLDPWD")
+    script = """
+        tracer() { sed -n 's/^TracerPid:.//p' /proc/self/status; }
+        cat in /proc/$(tracer)/comm
+        sh -c 'trap "echo caught" USR1; kill -USR1 $$; kill $$'; echo $?
+        python3 -S -c 'if True:
+            import os, signal
+            if not (child := os.fork()):
+                os.kill(os.getpid(), signal.SIGSTOP)
+                os._exit(3)
+            print(os.WIFSTOPPED(os.waitpid(child, os.WUNTRACED)[1]))
+            os.kill(child, signal.SIGCONT)
+            print(os.WEXITSTATUS(os.waitpid(child, 0)[1]))'"""
+    check(bench.run(uses("static"), "exec", "/bin/sh", "-c", "exec 2>/dev/null" + script,
+                    before=yama), {"in": "read"})
+    assert bench.output == "old\npvm-watcher\ncaught\n143\nTrue\n3\n"
+    bench.run(uses("static"), "exec", "/bin/grep", "-q", "^TracerPid:.0$", "/proc/self/status",
+              before=yama)
+    wait_until(lambda: not watchers_of(bench), "the watchers end")
 
 
 def test_an_installation_with_a_blank_is_preloaded_too(bench, build):

@@ -24,7 +24,7 @@ static void print_entry(FILE *report, const struct open_record *record,
         "locked-alone", "excluded",       "listed",        "walked",          "searched",
         "new",          "created",        "emptied",       "written",         "appended",
         "overwritten",  "replaced",       "made",          "removed",         "renamed",
-        "mode", "measured"};
+        "mode",         "measured"};
     for (size_t bit = 0; bit < sizeof(words) / sizeof(*words); bit++) {
         if (entry->flags & 1U << bit)
             fprintf(report, "%s ", words[bit]);

@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/each.h"
 #include "system/descriptors.h"
-#include "system/linux/open_watched.h"
+#include "system/linux/open_tracer.h"
 #include "system/open_hook.h"
 #include "system/passing.h"
 #include "system/self.h"
@@ -73,6 +73,7 @@ extern const Elf64_Ehdr own_header __asm__("__ehdr_start") __attribute__((visibi
 struct filter {
     struct sock_filter instructions[INSTRUCTIONS_MAX];
     unsigned short count;
+    bool counts_open_files, traces;
 };
 
 static void add(struct filter *filter, uint16_t code, uint32_t value, uint8_t skipped_if_false)
@@ -111,7 +112,7 @@ static void add_locks(struct filter *filter, int number, bool is_i386)
     add(filter, BPF_RET | BPF_K, RETURN_ALLOW, 0);
 }
 
-static void add_processor(struct filter *filter, uint32_t processor, bool counts_open_files)
+static void add_processor(struct filter *filter, uint32_t processor)
 {
     const bool is_i386 = processor == PROCESSOR_I386;
     add(filter, BPF_JMP | BPF_JEQ | BPF_K, processor, 0);
@@ -119,7 +120,10 @@ static void add_processor(struct filter *filter, uint32_t processor, bool counts
     add_load(filter, offsetof(struct call_data, number));
     ARRAY_EACH(known, system_calls, system_call_count)
         add_notified(filter, is_i386 ? known->i386_number : known->number);
-    if (counts_open_files) {
+    if (filter->traces)
+        ARRAY_EACH(call, forking_calls, forking_call_count)
+            add_notified(filter, is_i386 ? call->i386_number : call->number);
+    if (filter->counts_open_files) {
         add_notified(filter, is_i386 ? I386_CLOSE : SYS_close);
         add_notified(filter, is_i386 ? I386_EXIT_GROUP : SYS_exit_group);
     }
@@ -149,16 +153,16 @@ static bool has_notifications(void)
 }
 
 /* Returns the listener, or -1. */
-static int install_filter(bool counts_open_files)
+static int install_filter(bool counts_open_files, bool traces)
 {
     constexpr uint32_t is_wide = 0x80000000;
     const uint32_t order = own_header.e_ident[EI_DATA] == ELFDATA2LSB ? IS_LITTLE_ENDIAN : 0;
     unsigned flags = GIVES_LISTENER | KEEPS_SPECULATION;
-    struct filter filter = {};
+    struct filter filter = {.counts_open_files = counts_open_files, .traces = traces};
     add_load(&filter, offsetof(struct call_data, processor));
-    add_processor(&filter, own_header.e_machine | is_wide | order, counts_open_files);
+    add_processor(&filter, own_header.e_machine | is_wide | order);
     if (own_header.e_machine == EM_X86_64)
-        add_processor(&filter, PROCESSOR_I386, counts_open_files);
+        add_processor(&filter, PROCESSOR_I386);
     add(&filter, BPF_RET | BPF_K, RETURN_ALLOW, 0);
     if (accepts(flags | WAITS_KILLABLY))
         flags |= WAITS_KILLABLY;
@@ -170,7 +174,8 @@ static int install_filter(bool counts_open_files)
 
 /* ---- the watcher ---- */
 
-static void answer_one(struct view *view, int listener)
+/* |traced| is the program, if its children are to be traced; or else 0. */
+static void answer_one(struct view *view, int listener, pid_t traced)
 {
     struct notification notification = {};
     if (ioctl(listener, RECEIVE, &notification) < 0)
@@ -181,15 +186,28 @@ static void answer_one(struct view *view, int listener)
     for (size_t i = 0; i < CALL_ARGUMENTS; i++)
         made.arguments[i] = notification.data.arguments[i] &
                             (made.is_i386 ? UINT32_MAX : UINT64_MAX);
-    watched_note(view, &made);
+    if (!traced || !tracer_follow(&made, traced))
+        watched_note(view, &made);
     ioctl(listener, SEND, &(struct answer){.id = notification.id, .flags = GOES_ON});
 }
 
+static void answer_all(struct view *view, int listener, pid_t traced)
+{
+    struct pollfd polls[] = {{.fd = listener, .events = POLLIN},
+                             {.fd = traced ? tracer_open() : -1, .events = POLLIN}};
+    while (poll(polls, ARRAY_LEN(polls), -1) < 0 || !(polls[0].revents & (POLLHUP | POLLNVAL))) {
+        if (polls[1].revents & POLLIN)
+            tracer_resume(polls[1].fd);
+        if (polls[0].revents & POLLIN)
+            answer_one(view, listener, traced);
+    }
+}
+
 /* It must keep none of the job's pipes, nor its directory. */
-[[noreturn]] static void serve(struct view *view, int socket)
+[[noreturn]] static void serve(struct view *view, int socket, pid_t traced)
 {
     pid_t self = getpid();
-    struct pollfd listener = {.fd = -1, .events = POLLIN};
+    int listener = -1;
     size_t count = 0;
     char byte;
     sigset_t all;
@@ -200,27 +218,24 @@ static void answer_one(struct view *view, int listener)
     descriptors_close_others(&socket, 1);
     if (chdir("/") < 0 ||
         passing_send(socket, &(struct iovec){&self, sizeof(self)}, 1, nullptr, 0) < 0 ||
-        passing_receive(socket, &(struct iovec){&byte, 1}, 1, &listener.fd, &count, 1) <= 0 ||
+        passing_receive(socket, &(struct iovec){&byte, 1}, 1, &listener, &count, 1) <= 0 ||
         count == 0)
         _exit(0);
     close(socket);
-    ioctl(listener.fd, SET_FLAGS, WAKES_ON_SAME_CPU);
-    while (poll(&listener, 1, -1) < 0 || !(listener.revents & (POLLHUP | POLLNVAL))) {
-        if (listener.revents & POLLIN)
-            answer_one(view, listener.fd);
-    }
+    ioctl(listener, SET_FLAGS, WAKES_ON_SAME_CPU);
+    answer_all(view, listener, traced);
     watched_end(view);
     _exit(0);
 }
 
 /* The watcher's parent ends at once, so that the program has no child that it does not know. It
  * sends no SIGCHLD, which would stay pending in a program that blocks that. */
-static void start_orphan(struct view *view, int socket)
+static void start_orphan(struct view *view, int socket, pid_t traced)
 {
     const long parent = syscall(SYS_clone, 0L, 0L, 0L, 0L, 0L);
     if (parent == 0) {
         if (fork() == 0)
-            serve(view, socket);
+            serve(view, socket, traced);
         _exit(0);
     }
     while (parent > 0 && waitpid((pid_t)parent, nullptr, (int)__WALL) < 0 && errno == EINTR)
@@ -233,11 +248,12 @@ bool watcher_start(struct view *view)
     pid_t watcher;
     if (!has_notifications() || socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
         return false;
-    start_orphan(view, ends[1]);
+    const bool traces = tracer_is_needed();
+    start_orphan(view, ends[1], traces ? getpid() : 0);
     close(ends[1]);
     if (read(ends[0], &watcher, sizeof(watcher)) == sizeof(watcher)) {
         prctl(PR_SET_PTRACER, (unsigned long)watcher, 0L, 0L, 0L);
-        listener = install_filter(view->record->site_count > 0);
+        listener = install_filter(view->record->site_count > 0, traces);
     }
     /* A close() would wait for an answer that nobody can give. */
     if (listener >= 0 && passing_send(ends[0], &(struct iovec){"", 1}, 1, &listener, 1) < 0) {

@@ -4,8 +4,8 @@
  *
  * The watcher is no ancestor of the program, whose pid, signals and exit status so stay its own. It
  * has its own session and ignores signals, so it serves a program that outlives its job. It never
- * holds a call back, and a waiting program can be killed. Under Yama's ptrace_scope 1 it can read
- * the program's memory, but not that of its children, which are then a gap. */
+ * holds a call back, and a waiting program can be killed. Under Yama's ptrace_scope 1 it also
+ * needs system/linux/open_tracer.h. */
 #ifndef SYSTEM_LINUX_OPEN_WATCHER_H
 #define SYSTEM_LINUX_OPEN_WATCHER_H
 
