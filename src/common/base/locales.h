@@ -15,9 +15,9 @@
 #define LOCALES_KIND "locales"
 #define LOCALES_PATH "LOCPATH="
 /* Follows the reason why a host does not get a locale. */
-#define LOCALES_WARNING                                                                            \
-    ", so programs there may sort, count and format text otherwise; install the locale there, or " \
-    "set LC_ALL=C.UTF-8"
+#define LOCALES_REMEDY                                                                             \
+    ", so programs there would sort, count and format text otherwise; install the locale there, "  \
+    "or set LC_ALL=C.UTF-8"
 
 enum { LOCALE_CATEGORIES = 12, LOCALE_NAME_BYTES = 128 };
 extern const char *const locale_categories[LOCALE_CATEGORIES];

@@ -74,14 +74,13 @@ def test_a_locale_is_sent_from_an_archive(vm, north):
     vm.sh(f"pvm -np 1 {THERE} --copy-folder ./task", "1;0\n")
 
 
-@pytest.mark.full
-def test_a_locale_that_the_host_cannot_load_is_named_once_and_the_remedy_works(vm, north):
+def test_a_locale_that_the_host_cannot_load_is_an_error_and_the_remedy_works(vm, north):
     refuser = north.write("refuser", "#!/bin/sh\ntest $LC_ALL = C.UTF-8 || echo no LC_ALL >&2")
     north.as_root(f"mount --bind {refuser} /usr/bin/locale")
     vm.sh("pvm delete north && pvm add north")
     for line in f"pvm run {THERE} true ::: 1 2 3", f"pvm -np 3 {THERE} true":
-        said = vm.sh(line, err="or set LC_ALL=C.UTF-8").err
-        assert said.count(WARNING + "its C library cannot load yours") == 1
+        done = vm.sh(line, status=None, err="or set LC_ALL=C.UTF-8")
+        assert done.status != 0 and WARNING + "its C library cannot load yours" in done.err
         assert "locale" not in vm.sh(f"LC_ALL=C.UTF-8 {line}").err
 
 

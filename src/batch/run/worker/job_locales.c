@@ -29,14 +29,14 @@ void job_locales_provide(struct workplace *place)
     locales_describe(&missing, !is_detached, &description);
     struct pvmi_program answer = {.description = description.text, .length = description.length};
     if (pvmi_program(&answer, "", *place->loading.gateway, place->environment, NULL) < 0) {
-        record_put_note(place->batch,
-                        "it lacks the locale %s, which cannot be copied there" LOCALES_WARNING,
-                        *missing.names);
+        text_fail(&place->problem,
+                  "it lacks the locale %s, which cannot be copied there" LOCALES_REMEDY,
+                  *missing.names);
     } else if (*answer.path) {
         text_addf(&variable, LOCALES_PATH "%s", answer.path);
         workplace_set_variable(place, variable.text);
     } else if (*answer.text) {
-        record_put_note(place->batch, "%s", answer.text);
+        text_fail(&place->problem, "%s", answer.text);
     }
     strbuf_fini(&description);
 }

@@ -25,7 +25,7 @@ enum mpp_state {
     MPP_NONE,    /* an ordinary host */
     MPP_OPENING, /* the shell lists the nodes */
     MPP_READY,
-    MPP_BROKEN   /* it found none; the next spawn tries again */
+    MPP_BROKEN /* it found none; the next spawn tries again */
 };
 
 struct mpp_node {
@@ -41,9 +41,9 @@ struct mpp {
     struct mpp_node *nodes; /* pool.count */
     uint64_t ticket;        /* of the request under way; 0 = none */
     struct pool_want want;
-    bool is_named;          /* that request names its nodes */
-    bool may_queue;         /* it may wait without a limit */
-    uint64_t retry_at_ns;   /* until then only spawns that lack room ask the scheduler again */
+    bool is_named;        /* that request names its nodes */
+    bool may_queue;       /* it may wait without a limit */
+    uint64_t retry_at_ns; /* until then only spawns that lack room ask the scheduler again */
     struct timer idle;
     struct map demands; /* by key: wire/demand.h */
     struct timer review;

@@ -3,6 +3,7 @@
 #include "core/tasks/programs.h"
 
 #include "base/command_words.h"
+#include "base/folder_service.h"
 #include "base/locales.h"
 #include "core/state/lenders.h"
 #include "core/state/reason.h"
@@ -331,6 +332,21 @@ static void fail_wait(struct node *node, struct wait *wait, int32_t status, cons
         start_provided(node, wait, status);
 }
 
+/* Other hosts take the tasks of `pvm PROGRAM`. A pvm_spawn() gets PvmNoFile, as in PVM 3.4. */
+static void leave_host_out(struct node *node, struct wait *wait, const char *cause)
+{
+    const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
+    const uint32_t owner = caller_owner(command_of(wait).caller)->tid;
+    if (wait->kind != WAIT_START || !owner || owner != spawn->spawner || spawn->vacancy.count > 0) {
+        fail_wait(node, wait, STATUS_NO_FILE, cause);
+        return;
+    }
+    terminal_tell(node, owner, "it is left out: %s", cause);
+    wait->program.state = PROGRAM_KNOWN;
+    wait->tid_count = 0;
+    wait_start(node, wait);
+}
+
 /* Returns false without memory. */
 static bool set_locale_path(struct wait *start, const char *path)
 {
@@ -348,12 +364,23 @@ static bool set_locale_path(struct wait *start, const char *path)
     return true;
 }
 
-/* The tasks start also without their locales. |found| and |warning| may be NULL. */
+/* As in PVM 3.4, a plain pvm_spawn() starts its tasks also without their locales. */
+static bool needs_locales(const struct wait *start)
+{
+    return caller_owner(command_of(start).caller)->tid ||
+           start_find_variable(&start->request.dm_spawn.environment, FOLDER_VARIABLE "=");
+}
+
+/* |found| and |warning| may be NULL. */
 static void finish_locales(struct node *node, struct wait *start, const struct program_found *found,
                            const char *warning)
 {
     start->program = (struct wait_program){.is_cancelled = start->program.is_cancelled,
                                            .found = start->program.found};
+    if (warning && needs_locales(start)) {
+        leave_host_out(node, start, warning);
+        return;
+    }
     if (warning)
         terminal_tell(node, start->request.dm_spawn.spawner, "%s", warning);
     if (found && !set_locale_path(start, found->path))
@@ -367,7 +394,7 @@ static void fail_to_copy(struct node *node, struct wait *wait, const char *cause
     if (wait->program.is_for_locales) {
         finish_locales(node, wait, NULL,
                        arena_format(&node->scratch,
-                                    "your locale cannot be copied here (%s)" LOCALES_WARNING,
+                                    "your locale cannot be copied here (%s)" LOCALES_REMEDY,
                                     cause));
         return;
     }
@@ -501,21 +528,6 @@ static void take_build(struct node *node, struct wait *wait, struct slice descri
         ask_shell(node, wait, EFFECT_PROGRAM_PROVIDE, false);
     else
         fail_wait(node, wait, STATUS_NO_MEM, "no memory");
-}
-
-/* Other hosts take the tasks of `pvm PROGRAM`. A pvm_spawn() gets PvmNoFile, as in PVM 3.4. */
-static void leave_host_out(struct node *node, struct wait *wait, const char *cause)
-{
-    const struct wire_dm_spawn *spawn = &wait->request.dm_spawn;
-    const uint32_t owner = caller_owner(command_of(wait).caller)->tid;
-    if (wait->kind != WAIT_START || !owner || owner != spawn->spawner || spawn->vacancy.count > 0) {
-        fail_wait(node, wait, STATUS_NO_FILE, cause);
-        return;
-    }
-    terminal_tell(node, owner, "it is left out: %s", cause);
-    wait->program.state = PROGRAM_KNOWN;
-    wait->tid_count = 0;
-    wait_start(node, wait);
 }
 
 void programs_found(struct node *node, const struct event *event)

@@ -189,7 +189,7 @@ void sent_locales_provide(const struct program_question *question, const struct 
     else
         obstacle = take_offer(question, wanted, &offer, answer);
     if (obstacle)
-        strbuf_addf(&answer->text, "it lacks the locale %s, and %s" LOCALES_WARNING, missing.text,
+        strbuf_addf(&answer->text, "it lacks the locale %s, and %s" LOCALES_REMEDY, missing.text,
                     obstacle);
     strbuf_fini(&missing);
     strbuf_fini(&offer);
