@@ -278,11 +278,11 @@ static void end_part(void *context, const char *path, const char *below, const s
     const bool has_many = size.count > listing->limit.count / LARGE_PARTS;
     if (!*name || strchr(name, '/'))
         return;
-    if (has_many || size.bytes > listing->limit.bytes / LARGE_PARTS) {
-        strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " %s", name,
-                    has_many && listing->walk.is_over ? "over " : "",
-                    has_many ? size.count : size.bytes >> 20, has_many ? "files" : "MiB");
-    }
+    if (has_many)
+        strbuf_addf(&listing->large_parts, ", %s has %s%" PRIu64 " files", name,
+                    listing->walk.is_over ? "over " : "", size.count);
+    else if (size.bytes > listing->limit.bytes / LARGE_PARTS)
+        strbuf_addf(&listing->large_parts, ", %s has %" PRIu64 " MiB", name, size.bytes >> 20);
     listing->before_part = listing->size;
 }
 

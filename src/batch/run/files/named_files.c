@@ -114,8 +114,9 @@ void named_files_list(const struct template *template, const struct binding *job
 const char *named_files_locate(const char *path, char located[PATH_BYTES])
 {
     const char *home = getenv("HOME");
-    const bool is_in_home = home && str_has_prefix(path, "~/");
-    return path_format(located, "%s%s", is_in_home ? home : "", is_in_home ? path + 1 : path);
+    if (home && str_has_prefix(path, "~/"))
+        return path_format(located, "%s%s", home, path + 1);
+    return path_format(located, "%s", path);
 }
 
 bool named_files_in_folder(const struct strbuf *folders, const char *path, char name[PATH_BYTES])

@@ -118,9 +118,11 @@ static enum region locate(const struct surroundings *around, const char *name, b
     const struct brief *brief = around->brief;
     if (*name != '/') {
         const enum scene_kind kind = around->scene->kind;
-        const bool is_top = str_equal(name, ".");
-        path_format(path, "%s%s%s", brief->directory.text,
-                    is_top || brief->directory.length == 1 ? "" : "/", is_top ? "" : name);
+        if (str_equal(name, "."))
+            str_copy(path, PATH_BYTES, brief->directory.text);
+        else
+            path_format(path, "%s/%s", brief->directory.length > 1 ? brief->directory.text : "",
+                        name);
         return kind == SCENE_COPY || kind == SCENE_BARE ? REGION_INSIDE : REGION_OWN;
     }
     if (path_below(name, around->top)) {

@@ -204,8 +204,9 @@ static char *const *allow_sanitizer(struct watch *watch, char *const *environmen
     if (given && strstr(given, OPEN_HOOK_ASAN_OPTION))
         return environment;
     text_cut(&watch->sanitizer, 0);
-    text_addf(&watch->sanitizer, "ASAN_OPTIONS=" OPEN_HOOK_ASAN_OPTION "%s%s", given ? ":" : "",
-              given ? given : "");
+    text_addf(&watch->sanitizer, "ASAN_OPTIONS=" OPEN_HOOK_ASAN_OPTION);
+    if (given)
+        text_addf(&watch->sanitizer, ":%s", given);
     const char *const added[] = {watch->sanitizer.text, nullptr};
     watch->variables = spawn_environment(environment, (const char *const *[]){added}, 1, nullptr);
     need_memory(watch->variables != nullptr);

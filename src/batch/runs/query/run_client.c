@@ -82,16 +82,18 @@ bool run_client_is_foreign(const struct run_client *client)
 void run_client_explain_foreign(const struct run_client *client, struct strbuf *text)
 {
     const char *machine = client->found.locator.machine;
+    char choice[PATH_BYTES] = "";
+    if (*machine)
+        path_format(choice, "PVM_VMID=%s ", machine);
     text_fail(text,
               "%s is in a virtual machine of another release, which takes no orders from this one; "
-              "`pvm runs %s wait` and `fetch` still work. To end that machine, run `%s%s%spvm "
+              "`pvm runs %s wait` and `fetch` still work. To end that machine, run `%spvm "
               "halt` on %s or any other of its hosts; a host without PVM has the command in "
               "~/.local/bin. The run keeps its finished jobs, and you can then resume or remove it "
               "with this release. The halt also interrupts the other runs there, and destroys the "
               "results of Python jobs without store=, so first collect those with the Python "
               "package that started them",
-              client->name, client->name, *machine ? "PVM_VMID=" : "", machine, *machine ? " " : "",
-              run_client_host(client));
+              client->name, client->name, choice, run_client_host(client));
 }
 
 static bool is_better(const struct found *a, const struct found *b)

@@ -122,8 +122,10 @@ void tracks_streamed(struct view *view, int fd, bool reads, bool writes)
         return;
     if (reads)
         tracks_read(view, fd);
+    const uint32_t reading = reads ? HOLDS_TO_READ : 0;
+    const uint32_t writing = writes ? HOLDS_TO_WRITE : 0;
     if (is_ordered(view, id))
-        set_track(view, fd, track | (reads ? HOLDS_TO_READ : 0) | (writes ? HOLDS_TO_WRITE : 0));
+        set_track(view, fd, track | reading | writing);
 }
 
 void tracks_copied(struct view *view, int fd, int copy)

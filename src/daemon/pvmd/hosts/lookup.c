@@ -84,8 +84,9 @@ static void answer(struct lookup *lookup, const struct net_address *addresses, s
     event.addresses = found;
     event.address_count = count;
     if (count == 0 && !lookup->route.proxy) {
-        str_format(words, sizeof(words), "%s: no address for \"%s\"; check the spelling%s, or "
-                                         "write ip=ADDRESS after the name",
+        str_format(words, sizeof(words),
+                   "%s: no address for \"%s\"; check the spelling%s, or "
+                   "write ip=ADDRESS after the name",
                    lookup->error, lookup->name,
                    lookup->route.is_renamed ? " in ~/.ssh/config" : "");
         event.status = STATUS_NO_HOST;
@@ -203,9 +204,10 @@ static void tell_proxies_apart(struct lookup *lookup)
     const char *proxy = lookup->route.proxy;
     const char *file = lookup->target.options ? strstr(lookup->target.options, "-F") : NULL;
     const bool has_alias = strstr(proxy, "%n") || strstr(proxy, "%k");
+    const char *alias = has_alias ? lookup->name : "";
     if (has_alias || file)
-        lookup->route.proxy = arena_format(&lookup->texts, "%s %s %s", proxy,
-                                           has_alias ? lookup->name : "", file ? file : "");
+        lookup->route.proxy = arena_format(&lookup->texts, "%s %s %s", proxy, alias,
+                                           file ? file : "");
     lookup->failure.failed |= !lookup->route.proxy;
 }
 

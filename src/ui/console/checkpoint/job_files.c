@@ -158,13 +158,14 @@ static bool read_tails(struct job_files *files)
 static void note_doubts(struct job_files *files)
 {
     MAP_EACH(const struct output_file, file, &files->resumed.files) {
-        char words[PATH_BYTES];
-        const bool is_here = str_equal(file->host, files->host);
+        char words[PATH_BYTES], place[PATH_BYTES] = "";
         const char *name = outputs_name_in(files->folder, file->record.path);
         if (files->per_host && per_host_matches(files->per_host, name))
             continue;
-        path_format(words, "bytes %" PRIu64 " to %" PRIu64 " of %s%s%s", file->record.length + 1,
-                    file->tail.start, name, is_here ? "" : " on ", is_here ? "" : file->host);
+        if (!str_equal(file->host, files->host))
+            path_format(place, " on %s", file->host);
+        path_format(words, "bytes %" PRIu64 " to %" PRIu64 " of %s%s", file->record.length + 1,
+                    file->tail.start, name, place);
         if (file->is_doubtful && !words_have(&files->doubts, words))
             words_add(&files->doubts, words);
     }

@@ -174,8 +174,10 @@ static void execute_service(char **words)
 static void add_command(const struct launch_part *part, struct strbuf *words)
 {
     char here[PATH_BYTES];
-    const bool is_here = getcwd(here, sizeof(here)) && path_lies_in(part->program, here);
-    text_addf(words, "%s%s%c", is_here ? "." : "", part->program + (is_here ? strlen(here) : 0), 0);
+    if (getcwd(here, sizeof(here)) && path_lies_in(part->program, here))
+        text_addf(words, ".%s%c", part->program + strlen(here), 0);
+    else
+        words_add(words, part->program);
     for (char **word = part->argv; *word; word++)
         words_add(words, *word);
 }
@@ -303,8 +305,8 @@ bool folder_copies_close(struct launch *launch, int status)
     if (!launch->is_cut_off)
         read_verdict();
     detach_lock_folder(true);
-    str_format(request, sizeof(request), "%s %s=%zu",
-               were_members_killed(launch, status) ? "abort" : "end", launch->has_loss ? "" : "*",
+    const char *verb = were_members_killed(launch, status) ? "abort" : "end";
+    str_format(request, sizeof(request), "%s %s=%zu", verb, launch->has_loss ? "" : "*",
                launch->started_count);
     const bool is_whole = !launch->is_cut_off && tell_results(launch, &answer) &&
                           folder_client_ask(&client, request, &answer);

@@ -150,8 +150,10 @@ void inherit_list_variables(const struct strbuf *further, char *const *arguments
                             struct strbuf *variables)
 {
     const char *given = settings_text(SETTING_PVM_EXPORT);
-    text_addf(variables, "PVM_EXPORT=%s%sPVM_BIND:PVM_RESUMED:" OWNER_VARIABLE "%s",
-              given ? given : "", given ? ":" : "",
+    text_addf(variables, "PVM_EXPORT=");
+    if (given)
+        text_addf(variables, "%s:", given);
+    text_addf(variables, "PVM_BIND:PVM_RESUMED:" OWNER_VARIABLE "%s",
               getenv(CHECKPOINT_VARIABLE) ? ":" CHECKPOINT_VARIABLE : "");
     for (char **variable = environ; *variable; variable++)
         if (!is_unwanted(*variable) &&
