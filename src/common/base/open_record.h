@@ -147,8 +147,8 @@ enum open_flag {
     OPEN_HAS_OVERWRITTEN = 1 << 25, /* written or emptied in place, and not by an append */
     OPEN_HAS_REPLACED = 1 << 26,    /* written by a rename, link or symbolic link to this name */
     OPEN_HAS_MADE_DIRECTORY = 1 << 27,
-    OPEN_HAS_REMOVED = 1 << 28,     /* at some time; OPEN_REMOVED tells whether it is gone */
-    OPEN_HAS_RENAMED = 1 << 29,     /* it was removed by a rename */
+    OPEN_HAS_REMOVED = 1 << 28,      /* at some time; OPEN_REMOVED tells whether it is gone */
+    OPEN_HAS_RENAMED = 1 << 29,      /* it was removed by a rename */
     OPEN_HAS_CHANGED_MODE = 1 << 30, /* or owner, or times */
 
     /* The program has asked for the length of the file, which was empty and open for appending. */

@@ -138,6 +138,13 @@ def test_a_result_in_tmp_counts_but_scratch_does_not(vm, north):
         vm.sh(f"{AWAY} -S north 'sort {{}} >{{}}.sorted' ::: {place}/a", "", 1, "a.sorted on north")
 
 
+def test_a_new_directory_in_tmp_holds_results_unless_the_job_reads_there(vm, north):
+    place = f"/tmp/{vm.home.name}.out"
+    job = f"mkdir -p {place}{{}}; echo {{}} >{place}{{}}/a"
+    vm.sh(f"{AWAY} -S north '{job}; cp {place}{{}}/a {place}{{}}/b' ::: 1", err="")
+    vm.sh(f"{AWAY} -S north '{job}' ::: 2", "", 1, f"wrote {place}2/a on north, where it stays")
+
+
 def test_the_removal_of_a_neighbour_is_reported(vm, north):
     vm.write("../queue/a", "text\n")
     vm.sh(f"{AWAY} -S north gzip ::: ../queue/a", "", 1, "removed ../queue/a")
@@ -192,6 +199,28 @@ def test_a_listing_shows_a_new_file_but_no_result(vm, north):
     vm.write("part.1", "")
     child = run_with_edit(vm, north, f"{AWAY} -S north -j 1 ./job ::: 1 2 3", ": >part.2")
     vm.end(child, "part.1\n" + 2 * "part.1 part.2\n", err="")
+
+
+@pytest.mark.parametrize("look, size, first, later", [
+    ("echo in/*", "0", "in/a", "in/a in/b"), ("cat in/*/value | xargs", "0", "1", "1 2"),
+    ("cat in/*/v* | xargs", "2M", "1", "1 2")])
+def test_a_listing_shows_a_new_directory_but_none_of_results(vm, north, look, size, first, later):
+    vm.write("job", GATED.replace("cat setting", f"{look}; mkdir in/job$1; : >in/job$1/out"))
+    vm.write("in/a/value", "1\n")
+    vm.write("../b/value", "2\n")
+    vm.sh(f"truncate -s {size} ../b/padding")
+    child = run_with_edit(vm, north, f"{AWAY} -S north -j 1 ./job ::: 1 2 3", "mv ../b in")
+    vm.end(child, f"{first}\n{later}\n{later}\n", err="")
+
+
+def test_a_basefile_directory_that_is_sent_again_lacks_what_was_removed(vm, north):
+    vm.sh("mkdir -p ref/old; touch ref/a ref/b ref/old/c")
+    vm.sh(f"{AWAY} -S north --detach --name r --basefile ref 'ls ref >out.{{}}; "
+          "until [ {} != 1 -o -e ~/.gates/go ]; do : >~/.gates/waiting; sleep 0.02; done' ::: 1")
+    pvmtest.wait_until((north.home / ".gates/waiting").exists, "the first job")
+    vm.sh("rm -r ref/a ref/old; pvm runs r add 2", err="ref has changed")
+    north.write(".gates/go", "")
+    vm.sh("pvm runs r wait >&2; pvm runs r fetch; cat out.1 out.2", "a\nb\nold\nb\n")
 
 
 def test_concurrent_runs_do_not_disturb_each_other(vm, north):

@@ -596,17 +596,27 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
             !remote_asks_for_proof(remote, dispatch->plan))
             take_hello(dispatch, remote);
         break;
-    case RECORD_STANDBY: remote_take_standby(remote, record); break;
-    case RECORD_DISK: remote->site.disk = record->number; break;
+    case RECORD_STANDBY:
+        remote_take_standby(remote, record);
+        break;
+    case RECORD_DISK:
+        remote->site.disk = record->number;
+        break;
     case RECORD_ROOM:
         if (pacing_take_room(&dispatch->pacing, remote, record->number))
             remote->awaits_setup |= rd_left(&record->body) > 0;
         else
             dispatch_retire(dispatch, remote);
         break;
-    case RECORD_KEPT: remote_take_kept(remote, job, record->body); break;
-    case RECORD_OPENED: host_folders_take_opened(&dispatch->folders, record); break;
-    case RECORD_READY: take_room(dispatch, remote, record->number); break;
+    case RECORD_KEPT:
+        remote_take_kept(remote, job, record->body);
+        break;
+    case RECORD_OPENED:
+        host_folders_take_opened(&dispatch->folders, record);
+        break;
+    case RECORD_READY:
+        take_room(dispatch, remote, record->number);
+        break;
     case RECORD_RESULT:
         if (job && result_read(record->body, &job->result))
             take_result(dispatch, remote, job);
@@ -622,14 +632,24 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         cuts_begin(dispatch->queue, remote, record->number, display);
         dispatch_retire(dispatch, remote);
         break;
-    case RECORD_UNFIT: remote_unfit(dispatch, remote, record_text(record)); break;
-    case RECORD_MISFIT: remote_misfit(dispatch, remote, record->body); break;
-    case RECORD_NOTE: notes_tell(&dispatch->notes, display, remote->site.name, record); break;
+    case RECORD_UNFIT:
+        remote_unfit(dispatch, remote, record_text(record));
+        break;
+    case RECORD_MISFIT:
+        remote_misfit(dispatch, remote, record->body);
+        break;
+    case RECORD_NOTE:
+        notes_tell(&dispatch->notes, display, remote->site.name, record);
+        break;
     case RECORD_OUTSIDE:
         run_outside_answer(dispatch->plan, &remote->site, record, job || !record->number);
         break;
-    case RECORD_MIRROR: take_folder(dispatch, remote, record); break;
-    case RECORD_OUTPUT: take_output(dispatch, remote, job, record->body); break;
+    case RECORD_MIRROR:
+        take_folder(dispatch, remote, record);
+        break;
+    case RECORD_OUTPUT:
+        take_output(dispatch, remote, job, record->body);
+        break;
     case RECORD_WANT:
         if (job && job->block)
             block_answer(job->block, record, &remote->site.sender.batch, dispatch->error);
@@ -639,8 +659,12 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
             job->binding.attempt--;
         pvmjobs_returned(dispatch->queue, remote->id, record->number);
         break;
-    case RECORD_ACK: remote->site.sender.unacknowledged_bytes -= record->number; break;
-    default: pacing_take(&dispatch->pacing, remote, record); break;
+    case RECORD_ACK:
+        remote->site.sender.unacknowledged_bytes -= record->number;
+        break;
+    default:
+        pacing_take(&dispatch->pacing, remote, record);
+        break;
     }
 }
 
@@ -744,7 +768,8 @@ void dispatch_init(struct dispatch *dispatch, const struct plan *plan,
         store,
         dispatch->queue,
         .display = display};
-    verdicts_init(&dispatch->verdicts, store, &dispatch->folders, &dispatch->workers);
+    verdicts_init(&dispatch->verdicts, store, &dispatch->folders, &dispatch->workers,
+                  dispatch->queue);
     host_states_init(&dispatch->host_states, &options->host_list);
     WORDS_EACH(warning, &plan->warnings)
         display_say(display, "%s", warning);

@@ -7,6 +7,7 @@
 #include "durable/locator.h"
 #include "run/plan/run_outside.h"
 #include "run/protocol/launch_job.h"
+#include "run/util/tree.h"
 #include "wire/tid.h"
 
 static void remove_proofs(struct remote *remote)
@@ -112,6 +113,19 @@ bool remote_awaits_others(struct remote *remote, const struct map *remotes, cons
 
 /* A worker of an earlier controller gets the inventory again: the files of its copy may not all
  * have come, and the user may not have been told of its case. */
+/* A directory of --basefile comes again as a whole, and may have lost entries. */
+static void withdraw_basefiles(const struct plan *plan, struct site *site)
+{
+    if (!plan_uses_scratch(plan, site))
+        return;
+    WORDS_EACH(path, &plan->basefiles) {
+        if (path_after_dot(path))
+            sender_add_removed(&site->sender, 0, path_after_dot(path), 0);
+        if (*path != '/')
+            sender_add_removed(&site->sender, 0, path, 0);
+    }
+}
+
 void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t edition,
                        struct strbuf *problem)
 {
@@ -121,6 +135,7 @@ void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t 
         plan_send(plan, site, problem);
     } else if (remote->edition != edition) {
         record_put(sender_tail(&site->sender), RECORD_RECALL, 0, NULL, 0);
+        withdraw_basefiles(plan, site);
         plan_send_files(plan, site, problem);
     } else {
         plan_send_inventory(site);

@@ -6,17 +6,29 @@
 
 #include <inttypes.h>
 
+static uint64_t find_start_here_us(const void *context)
+{
+    const struct verdicts *verdicts = context;
+    return remotes_first_start_us(verdicts->remotes, verdicts->queue, verdicts->plan,
+                                  plan_sees_folder);
+}
+
 void verdicts_init(struct verdicts *verdicts, const struct result_store *store,
-                   struct host_folders *folders, const struct map *remotes)
+                   struct host_folders *folders, const struct map *remotes,
+                   const struct pvmjobs *queue)
 {
     const struct snapshot *snapshot = &folders->snapshot;
-    *verdicts = (struct verdicts){
-        .plan = snapshot->plan,
-        .store = store,
-        .display = folders->display,
-        .folders = folders,
-        .remotes = remotes,
-        .stale = {.plan = snapshot->plan, .copies = &folders->copies, .run_us = snapshot->run_us}};
+    *verdicts = (struct verdicts){.plan = snapshot->plan,
+                                  .store = store,
+                                  .display = folders->display,
+                                  .folders = folders,
+                                  .remotes = remotes,
+                                  .queue = queue,
+                                  .stale = {.plan = snapshot->plan,
+                                            .copies = &folders->copies,
+                                            .find_start_here_us = find_start_here_us,
+                                            .context = verdicts,
+                                            .run_us = snapshot->run_us}};
 }
 
 /* ---- watching ---- */

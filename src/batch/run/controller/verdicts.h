@@ -22,6 +22,7 @@ struct verdicts {
     struct display *display;
     const struct host_folders *folders;
     const struct map *remotes;
+    const struct pvmjobs *queue;
     struct stale_files stale;
     bool has_host_apart; /* one that does not share the user's files has come */
     bool has_told;
@@ -29,7 +30,8 @@ struct verdicts {
 };
 
 void verdicts_init(struct verdicts *verdicts, const struct result_store *store,
-                   struct host_folders *folders, const struct map *remotes);
+                   struct host_folders *folders, const struct map *remotes,
+                   const struct pvmjobs *queue);
 /* Before |job| is sent: tells |remote| what to watch. Further hosts |may_come|. */
 void verdicts_prepare(struct verdicts *verdicts, struct remote *remote, struct job *job,
                       bool may_come);

@@ -618,6 +618,22 @@ static void fit_to_same_path(struct scratch *scratch, struct strbuf *name)
                   name->text);
 }
 
+static void remove_unless_above(void *here, const char *path, const char *name,
+                                const struct stat *status)
+{
+    if (!path_lies_in(here, path))
+        file_remove_tree(path);
+}
+
+/* Jobs that run have their own copies of these files. The worker's directory must stay. */
+static void empty_common_directory(struct scratch *scratch, const char *name)
+{
+    char top[PATH_BYTES], here[PATH_BYTES], path[PATH_BYTES];
+    path_format(here, "%s%s", scratch_tree(scratch, 0, top), scratch->folder);
+    if (path_lies_in(path_reached(here, name, path), top) && S_ISDIR(file_mode(path)))
+        file_each(path, remove_unless_above, here);
+}
+
 static int begin_file(struct scratch *scratch)
 {
     if (scratch->same_names)
@@ -625,6 +641,11 @@ static int begin_file(struct scratch *scratch)
     const struct file_note *note = &scratch->receiver.note;
     const char *name = strbuf_text(&note->name);
     char top[PATH_BYTES], path[2 * PATH_BYTES];
+    if (note->role == FILE_REMOVED && scratch->receiving_job == 0) {
+        if (!is_lent(scratch))
+            empty_common_directory(scratch, name);
+        return 0;
+    }
     if (is_lent(scratch)) {
         if (!claim_path(scratch, loan_of(scratch, scratch->receiving_job), name))
             return -1;

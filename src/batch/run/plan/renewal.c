@@ -263,6 +263,17 @@ static void compare_word(struct search *search, const char *word)
     compare_name(search, name);
 }
 
+static void add_edited(struct search *search, const char *name)
+{
+    struct stat status;
+    if (lstat(name, &status) == 0 && S_ISDIR(status.st_mode) &&
+        !map_get(&search->renewal->index, path_key(name)))
+        sender_add_file(search->sender, name, &status, search->job->number, name,
+                        (struct file_note){.role = FILE_INPUT, .may_vanish = true});
+    else
+        compare_name(search, name);
+}
+
 /* ---- the command ---- */
 
 static void compare_pattern(struct search *search, const char *pattern)
@@ -306,7 +317,7 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     search.withheld = site->withheld;
     sender_init(&sender);
     WORDS_EACH(name, &renewal->edited)
-        compare_name(&search, name);
+        add_edited(&search, name);
     WORDS_EACH(value, &job->values) {
         compare_word(&search, value);
         if (words->length == 0)

@@ -11,6 +11,7 @@
 #include "run/storing/placement.h"
 #include "run/storing/result_log.h"
 #include "run/util/tree.h"
+#include "system/file.h"
 #include "system/open_file.h"
 
 #include <dirent.h>
@@ -19,6 +20,8 @@
 
 /* Each costs a stat() for each job. The edit of any other file costs one repeated job. */
 enum { WATCHED_MAX = 100 };
+enum { SMALL_DIRECTORY_BYTES = 1 << 20 };
+enum { TICK_US = 20 * US_PER_MS }; /* the times of files lag behind the clock */
 
 static bool is_waived(const struct stale_files *stale, const char *name)
 {
@@ -102,8 +105,51 @@ static void add_entry(struct stale_files *stale, const char *name)
     add_edited(stale, name);
 }
 
-static void find_new_entries(struct stale_files *stale, const char *listing)
+/* The entries of a directory that has been moved here keep their times. */
+static bool is_in_new_directory(const struct stale_files *stale, const char *name)
 {
+    char directory[PATH_BYTES];
+    const int length = (int)(program_last_name(name) - name) - 1;
+    return length > 0 &&
+           map_get_flags(&stale->places, path_key(path_format(directory, "%.*s", length, name)));
+}
+
+static bool is_new_input(struct stale_files *stale, const char *name, const struct stat *status,
+                         struct other_results *others)
+{
+    return (file_ctime_ns(status) / NS_PER_US >= stale->run_us ||
+            is_in_new_directory(stale, name)) &&
+           !is_result(stale->copies, stale->plan, name) && !is_waived(stale, name) &&
+           !other_results_have(others, name) && would_be_copied(stale->plan, name);
+}
+
+static void add_if_small(struct stale_files *stale, const char *directory,
+                         struct other_results *others)
+{
+    struct strbuf part = {};
+    struct stat status;
+    if (snapshot_list_part(stale->plan, directory, &part) &&
+        !inventory_exceeds(&part, (struct inventory_size){WATCHED_MAX, SMALL_DIRECTORY_BYTES}))
+        INVENTORY_EACH(entry, &part)
+            if (path_lies_in(entry.name, directory) && lstat(entry.name, &status) == 0 &&
+                set_add(&stale->passed, path_key(entry.name)) &&
+                is_new_input(stale, entry.name, &status, others))
+                add_entry(stale, entry.name);
+    strbuf_fini(&part);
+}
+
+/* Only at its end does a job here tell which directories it has filled. */
+static bool may_be_of_running_job(const struct stale_files *stale, const char *name,
+                                  const struct stat *status)
+{
+    return S_ISDIR(status->st_mode) &&
+           file_birth_us(name, status) + TICK_US >= stale->find_start_here_us(stale->context);
+}
+
+/* Returns false if some must be judged later. */
+static bool find_new_entries(struct stale_files *stale, const char *listing)
+{
+    bool is_complete = true;
     struct other_results others = {.since_us = stale->run_us};
     char name[PATH_BYTES];
     struct stat status;
@@ -112,28 +158,33 @@ static void find_new_entries(struct stale_files *stale, const char *listing)
         path_format(name, "%.*s%s", (int)strlen(listing) - 1, listing, entry->d_name);
         const uint64_t key = path_key(name);
         if (*entry->d_name == '.' || map_get(&stale->copies->index, key) ||
-            !set_add(&stale->passed, key))
+            map_get_flags(&stale->passed, key) || lstat(name, &status) < 0)
             continue;
-        if (lstat(name, &status) == 0 && !S_ISDIR(status.st_mode) &&
-            file_ctime_ns(&status) / NS_PER_US >= stale->run_us &&
-            !is_result(stale->copies, stale->plan, name) && !is_waived(stale, name) &&
-            !other_results_have(&others, name) && would_be_copied(stale->plan, name))
+        if (may_be_of_running_job(stale, name, &status)) {
+            is_complete = false;
+        } else if (set_add(&stale->passed, key) && is_new_input(stale, name, &status, &others)) {
             add_entry(stale, name);
+            if (S_ISDIR(status.st_mode))
+                add_if_small(stale, name, &others);
+        }
     }
     if (stream)
         closedir(stream);
     other_results_fini(&others);
+    return is_complete;
 }
 
 static void search_listing(struct stale_files *stale, const char *listing)
 {
     uint64_t *stamp = entry_make(&stale->listings, path_key(listing), sizeof(*stamp));
     struct stat status;
-    if (stat(listing, &status) < 0 || file_ctime_ns(&status) / NS_PER_US < stale->run_us ||
-        *stamp == file_stamp(&status) || inventory_is_bare(&stale->copies->inventory))
+    if (stat(listing, &status) < 0 || *stamp == file_stamp(&status) ||
+        (file_ctime_ns(&status) / NS_PER_US < stale->run_us &&
+         !is_in_new_directory(stale, listing)) ||
+        inventory_is_bare(&stale->copies->inventory))
         return;
-    *stamp = file_stamp(&status);
-    find_new_entries(stale, listing);
+    if (find_new_entries(stale, listing))
+        *stamp = file_stamp(&status);
 }
 
 /* Returns an entry of the |listing| that was there at |start_us|, but not sent; or nullptr. */
@@ -164,11 +215,21 @@ size_t stale_look(struct stale_files *stale)
     return stale->places.count;
 }
 
+/* The directories above a result are results too, if they are new. */
+static void note_written(struct stale_files *stale, const char *name)
+{
+    char path[PATH_BYTES];
+    str_copy(path, sizeof(path), name);
+    for (char *slash;
+         set_add(&stale->copies->written, path_key(path)) && (slash = strrchr(path, '/'));)
+        *slash = '\0';
+}
+
 void stale_note_changes(struct stale_files *stale, struct used_files files)
 {
     for (struct used_file file; used_files_next(&files, &file);)
         if (file.is_changed)
-            set_add(&stale->copies->written, path_key(file.name));
+            note_written(stale, file.name);
 }
 
 /* ---- a job with files that were sent ---- */

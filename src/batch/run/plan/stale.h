@@ -6,9 +6,9 @@
  * An attached run behaves as on one computer: a job sees the changes that were made before it
  * started. So a file that jobs use, and that has changed since the copies were made, is sent with
  * every later job (run/plan/renewal.h). So is a file that has come to a directory which jobs list,
- * unless it is a result. Any other file is never looked at. The program in the first word is an
- * exception: all hosts keep its first build (run/worker/job_program.h), so that the user can
- * prepare her next run.
+ * unless it is a result. A large new subdirectory goes empty, until a job lists it. Any other file
+ * is never looked at. The program in the first word is an exception: all hosts keep its first build
+ * (run/worker/job_program.h), so that the user can prepare her next run.
  *
  * A detached run keeps the directory as it was sent. There it is a job in the directory itself that
  * may use the wrong version.
@@ -19,10 +19,13 @@
 #include "run/plan/renewal.h"
 #include "run/protocol/used_files.h"
 
-/* Set the first three members, and begin the others as zeros. */
+/* Set the first five members, and begin the others as zeros. */
 struct stale_files {
     const struct plan *plan;
     struct renewal *copies;
+    /* The start of the oldest job that runs in the user's directory, since 1970; or NEVER. */
+    uint64_t (*find_start_here_us)(const void *context);
+    const void *context;
     uint64_t run_us;       /* the start of the run, since 1970 */
     uint64_t last_host_us; /* when the latest host got its first job; the caller keeps it current */
     struct strbuf watched; /* word list: the files and listings that are compared before each job */

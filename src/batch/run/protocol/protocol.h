@@ -178,7 +178,7 @@ struct record {
 struct hello {
     uint64_t computer, folder; /* identities (run/util/system.h); folder 0 = it is missing */
     uint32_t processors;
-    uint32_t node; /* 1 + the number of its compute node; 0 = none */
+    uint32_t node;     /* 1 + the number of its compute node; 0 = none */
     bool is_allocated; /* PVM has asked Slurm for its |processors|, for a host with slurm= */
     char folder_mark[FOLDER_MARK_BYTES], home_mark[FOLDER_MARK_BYTES];
     char name[256];
@@ -214,9 +214,9 @@ struct setup {
     bool returns_in_place; /* also files that are where they belong, for a journal */
     bool keeps_results;    /* RECORD_KEPT */
     bool has_same_path;    /* run/util/same_path.h */
-    bool may_mount_folder;  /* as with that, from the first job that names it by its path */
+    bool may_mount_folder; /* as with that, from the first job that names it by its path */
     bool offers_folder;    /* run/worker/job_folder.h */
-    bool is_launch;         /* run/protocol/launch_job.h */
+    bool is_launch;        /* run/protocol/launch_job.h */
     bool has_retries;      /* so a job's next attempt is to find its files */
     bool has_tmpdir;       /* the user has chosen TMPDIR for the trees, by --tmpdir */
     uint64_t tree_bytes;   /* of the files that each slot has to itself */
@@ -281,7 +281,7 @@ struct file_note {
     /* For a file that is still being written: run/copies/live_tree.h. */
     uint64_t start_bytes; /* of its beginning, which is not sent */
     struct digest start_digest;
-    uint64_t end_bytes;                 /* the sender stops there; 0 = at the file's end */
+    uint64_t end_bytes; /* the sender stops there; 0 = at the file's end */
 };
 
 struct result {
@@ -289,10 +289,10 @@ struct result {
     uint64_t run_us;
     int32_t exit_status; /* -1 = it failed for |reason| */
     uint32_t signal, slot;
-    struct strbuf reason; /* of a failure that the program did not report itself */
-    bool is_cancelled;    /* that is the reason */
-    bool is_cut;          /* by Slurm; only after RECORD_TAKEN */
-    bool is_traceless;    /* it lacked a program, and in_place_is_traceless() */
+    struct strbuf reason;     /* of a failure that the program did not report itself */
+    bool is_cancelled;        /* that is the reason */
+    bool is_cut;              /* by Slurm; only after RECORD_TAKEN */
+    bool is_traceless;        /* it lacked a program, and in_place_is_traceless() */
     bool has_written_outside; /* it has failed, and way_out_has_changed() */
 };
 

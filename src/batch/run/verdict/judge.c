@@ -314,7 +314,8 @@ static enum fault judge_write(struct trial *trial)
         return FAULT_NONE;
     if (base.st_uid == 0 && geteuid() != 0)
         base.st_uid = geteuid(); /* as /data, in which all may write */
-    if (!is_hers(judge, trial->exists ? fact->path : fact->detail,
+    const bool goes_by_path = trial->exists || ownership_temporary_root(fact->detail);
+    if (!is_hers(judge, goes_by_path ? fact->path : fact->detail,
                  trial->exists ? &trial->status : &base))
         return FAULT_NONE;
     const bool has_arrived = trial->exists &&

@@ -250,8 +250,24 @@ static bool has_input_in(const struct hearing *hearing, const char *directory)
     return false;
 }
 
-/* A file in /tmp may be a result if it lies beside an input, or in a directory that she has too.
- * Then this writes that |base|. */
+/* True if the command names |directory|, which the programs have made, and they have read nothing
+ * there. They would read their scratch files. */
+static bool is_new_output_directory(const struct hearing *hearing, const char *directory)
+{
+    const struct open_record *record = hearing->record;
+    const char *command = hearing->around.scene->command;
+    if (!command || !strstr(command, directory) ||
+        !map_get_flags(&hearing->witness->made, path_key(directory)))
+        return false;
+    for (const struct open_entry *entry = nullptr; (entry = open_record_next(record, entry));)
+        if (entry->flags & OPEN_HAS_READ && !(entry->flags & OPEN_HAS_RENAMED) &&
+            path_below(open_entry_name(record, entry), directory))
+            return false;
+    return true;
+}
+
+/* A file in /tmp may be a result if it lies beside an input, in a directory that she has too, or in
+ * a new one for outputs. Then this writes the |base| that she must have. */
 static bool may_be_result(const struct hearing *hearing, const struct use *use,
                           char base[PATH_BYTES], struct fact *fact)
 {
@@ -259,10 +275,16 @@ static bool may_be_result(const struct hearing *hearing, const struct use *use,
     if (!root || (path_below(use->here, tmpdir) && strlen(tmpdir) > strlen(root) + 1))
         return false;
     const char *slash = strchr(use->here + MIN_OF(strlen(root) + 1, strlen(use->here)), '/');
-    path_format(base, "%.*s", (int)(slash ? (size_t)(slash - use->here) : strlen(root)), use->here);
-    if (slash)
+    if (!slash) {
+        str_copy(base, PATH_BYTES, root);
+        return has_input_in(hearing, root);
+    }
+    path_format(base, "%.*s", (int)(slash - use->here), use->here);
+    if (is_new_output_directory(hearing, base))
+        str_copy(base, PATH_BYTES, root);
+    else
         fact->flags |= FACT_IS_TEMPORARY;
-    return slash || has_input_in(hearing, root);
+    return true;
 }
 
 /* A new directory is no result by itself, but one that a rename has brought has files. */
@@ -377,8 +399,10 @@ static void tell_missing_module(struct hearing *hearing, const struct use *direc
 {
     char name[PATH_BYTES], there[PATH_BYTES];
     struct fact fact = fact_of(hearing, directory, FACT_MISS, OPEN_LAST_SEARCH);
-    const bool is_top = str_equal(directory->name, ".");
-    path_format(name, "%s%s%s%s", is_top ? "" : directory->name, is_top ? "" : "/", module, ending);
+    if (str_equal(directory->name, "."))
+        path_format(name, "%s%s", module, ending);
+    else
+        path_format(name, "%s/%s%s", directory->name, module, ending);
     fact.path = there;
     if (!file_exists_in(hearing->record->directory, name) &&
         location_find(&hearing->around, name, false, there) == REGION_INSIDE &&

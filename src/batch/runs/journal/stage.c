@@ -13,6 +13,7 @@
 #include "runs/journal/outcome.h"
 #include "runs/journal/registry.h"
 #include "system/descriptors.h"
+#include "system/file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -145,7 +146,7 @@ void stage_pack(struct packing *packing, const char *path, bool is_common)
     if (packing->tells || catalog_stamp(packing->catalog, name))
         fprintf(stderr, "pvm run: %s has changed, and is sent for the jobs that start now%s\n",
                 path,
-                file_mode(path_format((char[PATH_BYTES]){0}, "%s/.", path))
+                *path == '/' && file_mode(path_format((char[PATH_BYTES]){0}, "%s/.", path))
                     ? "; they still find the files that you have removed or renamed in it, unless "
                       "you start a new run"
                     : "");
@@ -482,6 +483,23 @@ static void unpack_piece(struct journal_record record, const char *root, struct 
         join_first_name(path, record.body, root);
 }
 
+static void remove_entry(void *context, const char *path, const char *name,
+                         const struct stat *status)
+{
+    file_remove_tree(path);
+}
+
+/* The stamp 0 precedes all entries of a directory, which may have had others before. */
+static void clear_directory(struct journal_record record, const char *root)
+{
+    char name[PATH_BYTES], path[PATH_BYTES];
+    (void)rd_u8(&record.body);
+    journal_read_string(&record.body, name, sizeof(name));
+    if (rd_ok(&record.body) && *name == '/' && path_stays_below_root("/", name + 1) &&
+        S_ISDIR(file_mode(path_format(path, "%s%s", root, name))))
+        file_each(path, remove_entry, nullptr);
+}
+
 int stage_unpack(const struct store *store, uint64_t offset, const char *root, struct strbuf *error)
 {
     struct strbuf piece = {0};
@@ -494,6 +512,8 @@ int stage_unpack(const struct store *store, uint64_t offset, const char *root, s
              error->length == 0 && journal_next(&rest, &record) == JOURNAL_WHOLE;)
             if (record.type == JOURNAL_FILE)
                 unpack_piece(record, root, error);
+            else if (record.type == JOURNAL_STAMP && record.number == 0)
+                clear_directory(record, root);
     }
     strbuf_fini(&piece);
     return text_status(error);
