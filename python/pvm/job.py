@@ -67,6 +67,7 @@ class Client(Loop):
         from ._serialize._reachable_code import Code  # with cloudpickle
         self._code = Code(initializer, initargs)
         self._keeps_values = stored_values
+        self._outside = _files.OutsideFiles(self.origin.per_host)
         self._inputs: _files.StoredInputs | None = None  # once the first batch is written
         self._count = 0
         self._batches: list[Batch] = []  # all, because a new machine needs them again
@@ -242,7 +243,11 @@ class Client(Loop):
         if number in self._indices and number in self._early_results:
             _, succeeded, parts = self._early_results.pop(number)
             if call := self._calls.pop(self._indices.pop(number), None):
-                call.deliver(parts, bool(succeeded), 0)
+                if succeeded and self._outside.problem:
+                    call.fail(errors.Error(f"{self._outside.problem}; to start again, "
+                                           f"{self._store.remedy()}"))
+                else:
+                    call.deliver(parts, bool(succeeded), 0)
 
     def _withdraw_failures(self) -> None:
         self._read_results()
@@ -257,6 +262,7 @@ class Client(Loop):
         for page in self._store.new_pages(RESULTS):
             for result in page:
                 enter(self._early_results, result)
+                self._outside.add(result)
                 if result[1]:
                     self._deliver(result[0])
                 else:

@@ -2,14 +2,17 @@
 """The client's side of _worker/_in_job.py."""
 import os
 import pickle
+from collections.abc import Iterable
 from contextlib import suppress
 
 from .._api import _protocol as p
 from .._base import _folder, _host_marks
-from .._base._folder_service import HOST, Options, Service, pairs
+from .._base._folder_service import HOST, Options, Service, is_waived, pairs
 from .._deploy._installer import is_local
-from .._worker._in_job import Inputs, mark_of
+from .._worker._in_job import REMEDY, Inputs
 from .._worker._origin import JobFiles
+from .._worker._outside import OutsideUse, judge, mark_of
+from .._worker._uses import READ
 from ._store import Result
 
 
@@ -37,7 +40,27 @@ def describe(folder: str, job: str) -> JobFiles:
 def _inputs_of(result: Result) -> Inputs:
     _, has_succeeded, parts = result
     data = parts[0][p.RESULT_HEAD.size:] if has_succeeded and parts else b""
-    return Inputs(*pickle.loads(data)) if data else Inputs({}, [])
+    return Inputs(*pickle.loads(data)) if data else Inputs({}, [], [])
+
+
+class OutsideFiles:
+    """A worker reports a use only once, so a wrong one spoils all later results."""
+
+    def __init__(self, per_host: Iterable[str]) -> None:
+        self.problem = ""
+        self._per_host = per_host
+        self._changed: set[str] = set()  # by calls, perhaps on a shared disk
+
+    def add(self, result: Result) -> None:
+        _, changed, outside = _inputs_of(result)
+        self._changed.update(changed)
+        for use in map(OutsideUse._make, outside):
+            if (self.problem or is_waived(use.path, self._per_host) or
+                    (use.kind == READ and use.path in self._changed)):
+                continue
+            if deed := judge(use):
+                self.problem = (f"a call has {deed} {use.path} on {use.host}, which does not share "
+                                f"that file with you; {REMEDY}")
 
 
 class StoredInputs:
@@ -48,7 +71,7 @@ class StoredInputs:
         self._changed: set[str] = set()  # by calls, so they are no inputs
 
     def add(self, result: Result) -> None:
-        read, changed = _inputs_of(result)
+        read, changed, _ = _inputs_of(result)
         self._changed.update(changed)
         if read:
             self._read[result[0]] = read

@@ -3,6 +3,7 @@
 
 On a host that does not share the user's directory the worker has an empty private one. It rejects
 that host as soon as a call leaves a file there, or uses a path at which she has something.
+_outside.py deals with the paths outside her directory and her home.
 
 Everywhere else it notes the files that calls have read, so that a later run notices a change.
 """
@@ -11,9 +12,10 @@ import os
 import pickle
 import shutil
 import sys
+import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from .. import _core
 from .._base import _folder
@@ -21,11 +23,10 @@ from .._base._folder import unrecorded
 from .._base._folder_service import is_waived
 from .._base._imported import is_installed
 from .._base._locks import Lock
-from .._serialize._sources import digest_of_file
 from ._origin import Origin, is_here
+from ._outside import mark_of, may_be_hers, witness
 from ._uses import CHANGE, LISTING, MISS, READ, Audited, Changes, Recorded, Uses
 
-DIGESTED_BYTES_MAX = 64 << 20  # a larger input counts by its size and time
 REMEDY = ("a job gets no copy of your directory, so pass the data as arguments and results, use a "
           "shared disk, or accept the host's own files with per_host=")
 
@@ -35,14 +36,7 @@ class Inputs(NamedTuple):
 
     read: dict[str, object]  # by absolute path: its mark_of()
     changed: list[str]
-
-
-def mark_of(path: str) -> object:
-    """None unless it is a regular file."""
-    if not os.path.isfile(path):
-        return None
-    version = _folder.version_of(path)
-    return version if version[:1] > (DIGESTED_BYTES_MAX,) else digest_of_file(path)
+    outside: list[tuple[Any, ...]]  # each an OutsideUse
 
 
 def _remove_own_files(top: str, record: str, pid: int) -> None:
@@ -63,7 +57,8 @@ class InJob:
             Recorded() if self._top and _core.open_record() else
             Audited(self._top or os.devnull, sees_looks=bool(self._top)))
         self._changes = Changes(self._top) if self._top else None
-        self._inputs = Inputs({}, [])
+        self._inputs = Inputs({}, [], [])
+        self._outside: Uses = {}  # of the running call
         self._told: dict[str, _folder.Version] = {}
         # The private directory lies in a tree that repeats the user's path.
         self._root = self._top.removesuffix(os.getenv(_folder.ORIGIN, "").rstrip("/"))
@@ -122,12 +117,30 @@ class InJob:
                 self._told[path] = version
                 self._inputs.read[path] = mark_of(path)
 
+    def _note_outside(self, uses: Uses, has_ended: bool) -> None:
+        """A file may be a call's scratch file until that ends."""
+        own = os.path.expanduser("~"), os.path.dirname(self._root), sys.prefix
+        for path, kinds in uses.items():
+            if (path[0] == "/" and may_be_hers(path) and
+                    not any(_folder.lies_in(path, top) for top in own)):
+                self._outside[path] = self._outside.get(path, 0) | kinds
+        while has_ended and self._outside:
+            path, kinds = self._outside.popitem()
+            if kinds & CHANGE:
+                self._inputs.changed.append(path)
+            if self._told.get(path) != (version := _folder.version_of(path)):
+                self._told[path] = version
+                if use := witness(self._host, path, kinds, time.time_ns()):
+                    self._inputs.outside.append(tuple(use))
+
     @unrecorded
     def report(self, number: int, has_ended: bool = True) -> None:
         with self._lock:
             uses = self._source.take()
             if self._top and (problem := self._find_problem(uses, has_ended)):
                 self._reject(problem)
+            elif self._top:
+                self._note_outside(uses, has_ended)
             elif self._shares and uses:
                 self._note_inputs(uses)
 
@@ -135,9 +148,10 @@ class InJob:
         """The inputs of a call that has failed may be mended."""
         if not any(self._inputs):
             return b""
-        inputs, self._inputs = self._inputs, Inputs({}, [])
+        inputs, self._inputs = self._inputs, Inputs({}, [], [])
         if has_succeeded:
             return pickle.dumps(tuple(inputs))
+        self._inputs.outside.extend(inputs.outside)
         for path in inputs.read:
             del self._told[path]
         return b""

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A call on a host that lacks the user's files gets hers, runs elsewhere, or raises."""
+import shlex
 import sys
 
 import pytest
@@ -191,6 +192,25 @@ def test_a_job_leaves_a_host_on_which_it_would_need_files(vm, south):
     assert plain == "1" and "has used data" in missed and "has written out.txt" in written
     assert anywhere == "{'1100'}" and south.sh("cat out.txt").out == "unrelated"
     assert "copy_folder" not in missed + written
+
+
+def test_a_job_raises_for_a_wrong_file_outside_the_home(vm, south):
+    """/mnt stands for a disk that both computers have for themselves."""
+    south.as_root("mount -t tmpfs -o mode=777 none /mnt; echo 1 | tee /mnt/same >/mnt/other")
+    vm.write("script.py", HEAD + """
+    for index, line in enumerate(["cat /mnt/same; ! test -e /mnt/none", "cat /mnt/other",
+                                  "test -e /mnt/mine", "echo >/mnt/out", "ls /mnt"]):
+        print(fresh(sh, line, job=f"j{index}").split(" on south")[0])
+    print(fresh(sh, "cat /mnt/other", job="j1", per_host=["/mnt/other"]))
+    [pvm.forget(f"j{index}") for index in range(5)]
+    """)
+    vm.start()
+    mount = shlex.join(fakessh.in_namespaces(
+        "m", "mount -t tmpfs none /mnt; echo 1 >/mnt/same; echo 2 | tee /mnt/mine >/mnt/other"))
+    done = vm.python(f"import os; os.system({mount!r} + ' {sys.executable} script.py')")
+    assert done.out.splitlines() == ["1", "a call has read another version of /mnt/other",
+                                     "a call has missed /mnt/mine", "a call has written /mnt/out",
+                                     "a call has listed other names in /mnt", "1"]
 
 
 def test_a_result_below_a_new_temporary_directory_is_not_lost_silently(vm):
