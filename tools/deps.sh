@@ -75,6 +75,7 @@ lib  libedit        libedit-dev         demo
 hdr  xxhash.h       libxxhash-dev       demo
 lib  libfabric      libfabric-dev       build?      | the fabric, the fast network between nodes
 lib  libmicrohttpd  libmicrohttpd-dev   build?      | \`pvm web\`
+lib  fuse3          libfuse3-dev        build?      | your software and one directory on other hosts
 cmd  cc             gcc                 check bench
 cmd  gfortran       gfortran            ci? field?  | the Fortran module and the tests of Fortran
 cmd  gcc-12         gcc-12              ci?         | the tests with an old compiler

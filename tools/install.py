@@ -26,6 +26,7 @@ AGENTS = "lib/pvm3/agent"
 # option, its installed target, what that is, Debian package
 OPTIONAL = (("web", "pvmweb", "`pvm web`", "libmicrohttpd-dev"),
             ("fabric", "pvm3fabric", "the fabric, the fast network between nodes", "libfabric-dev"),
+            ("fuse", "pvm-fs", "your software on other hosts, and --share-folder", "libfuse3-dev"),
             ("fortran", "pvm3.mod", "`use pvm3` in Fortran", "gfortran"))
 
 

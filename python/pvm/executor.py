@@ -437,6 +437,7 @@ class Executor(Submitter):
     read_only: files or folders in this folder that calls only read, so that a host has them only
         once. It implies copy_folder.
     per_host: patterns for the files, and names of the packages, in which hosts may differ.
+    software: "mine" or "host" decides whose Python and programs other hosts use; see pvm-files(7).
     env: variables for the workers on all hosts, as names or as a dict. Other computers get a secret
         such as AWS_SECRET_ACCESS_KEY only if it is named here.
     """
@@ -455,7 +456,8 @@ class Executor(Submitter):
                  memory: Size = None, gpu_model: str | None = None,
                  gpu_memory: Size = None, copy_folder: bool = False,
                  same_path: bool = False, read_only: Paths = (), per_host: Paths = (),
-                 env: Env = (), stored_values: bool = False) -> None:
+                 env: Env = (), stored_values: bool = False,
+                 software: Literal["mine", "host"] | None = None) -> None:
         needs = needs_of(0 if cpus is None else _at_least(1, "cpus", cpus), gpus, memory,
                          gpu_model, gpu_memory)
         if max_workers is not None:
@@ -481,6 +483,11 @@ class Executor(Submitter):
         if copy_option and job is not None:
             raise errors.BadParam(f"{copy_option}= does not work with job=, whose calls continue "
                                   "after this process ends; use `pvm run --detach`", "Executor")
+        if software not in (None, "mine", "host"):
+            raise errors.BadParam(f'software= takes "mine" or "host", not {software!r}', "Executor")
+        if software == "mine" and job is not None:
+            raise errors.BadParam("a job cannot use your software, because its calls continue "
+                                  "after this process ends; give ship=True", "Executor")
         name = "" if name is None else check_name(name)
         functions = _code.Functions(is_job=job is not None)
         initargs = tuple(initargs) if initializer else ()
@@ -505,7 +512,8 @@ class Executor(Submitter):
             make = FolderActorEngine if setup.is_actor else FolderEngine
             loop = make(max_workers, setup, origin, installer, name, kind=self._kind)
             loop.folder_options = FolderOptions(origin.folder, bool(copy_option), bool(same_path),
-                                                tuple(data), origin.per_host)
+                                                tuple(data), origin.per_host,
+                                                software or ("host" if ship else ""))
         super().__init__(loop, functions, Options(_at_least(0, "retries", retries)))
         loop.blobs = blobs
         loop.start(wanted, job)

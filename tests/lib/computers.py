@@ -118,6 +118,13 @@ class Host:
         with open(self.vm.home / f"{self.name}.env", "a") as file:
             print(line, file=file)
 
+    def allow_fuse(self):
+        """Without this call it is like a container that lacks /dev/fuse."""
+        if not os.access("/dev/fuse", os.R_OK | os.W_OK):
+            import pytest
+            pytest.skip("needs /dev/fuse")
+        self.at_login("export has_fuse=1")
+
     def as_root(self, line):
         """Each later login has a mount namespace in which root has run this line."""
         self.at_login(f'setup="$setup"{shlex.quote(os.linesep + line)}')

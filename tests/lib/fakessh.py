@@ -5,6 +5,7 @@ the caller's home, which is also its PVM_TMP.
 Its home is LOGIN/home. Where the kernel allows user namespaces it also has its own /tmp and
 /dev/shm, and in the place of the caller's home, the tests' working folder, it sees own_view(). The
 file LOGIN.env may end the login, set variables, and put further mounts into the variable `setup`.
+A login cannot use FUSE unless that file exports `has_fuse`.
 """
 import functools
 import os
@@ -37,8 +38,9 @@ mount -t tmpfs none /dev/shm
 test ! -d /etc/profile.d || mount -t tmpfs none /etc/profile.d
 mount --rbind "$PVM_TMP/tmp" /tmp
 case $top in /tmp/*) ;; *) mount --rbind "$PVM_TMP$top" "$top"; esac
+test "$has_fuse" || test ! -e /dev/fuse || mount --bind /dev/null /dev/fuse
 eval "$setup"
-unset top setup
+unset top setup has_fuse
 cd "$HOME"
 """
 

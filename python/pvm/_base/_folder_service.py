@@ -59,12 +59,16 @@ class Options(NamedTuple):
     same_path: bool = False
     read_only: tuple[str, ...] = ()
     per_host: tuple[str, ...] = ()
+    software: str = ""
 
     def words(self) -> list[str]:
+        script = getattr(sys.modules["__main__"], "__file__", None)
+        runs = [sys.executable, os.path.realpath(sys.executable), *filter(None, [script])]
         return ["--calls", *([] if self.is_copy else ["--named-only"]),
                 *(["--same-path"] if self.same_path else []),
                 *(word for path in self.read_only for word in ("--read-only", path)),
-                *(word for pattern in self.per_host for word in ("--per-host", pattern))]
+                *(word for pattern in self.per_host for word in ("--per-host", pattern)),
+                "--software", self.software, *(word for path in runs for word in ("--runs", path))]
 
 
 def is_waived(name: str, patterns: Iterable[str]) -> bool:

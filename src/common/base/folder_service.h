@@ -27,6 +27,8 @@
  *     --per-host PATTERN  these files are not judged; with '*' no task is watched
  *     --evidence FILE     keeps what only the user's computer can judge; there it is judged
  *     --own-packages      Python's packages are not compared
+ *     --software CHOICE   offers the user's software; CHOICE is "mine", "host" or ""
+ *     --runs WORD         a program or script of the command, for that offer
  *     --watch             hosts report the first change of their copy, whose loss is then a failure
  *     --warned            an earlier start has printed the warning about such a change
  *     --detached          the launcher is not on the user's computer, which changes that warning
@@ -134,11 +136,12 @@ struct folder_address {
     bool has_same_path;
     bool is_named_only;
     enum folder_watching watching;
-    bool is_copy;        /* the offered folder is a job's copy of the user's */
-    const char *mark;    /* of the folder that the service offers: system/folder_mark.h */
-    const char *source;  /* its real path */
-    struct strbuf names; /* of the user's folder, each with its NUL: run/util/folder.h */
-    struct strbuf words; /* hold the strings of an address that was parsed */
+    bool is_copy;         /* the offered folder is a job's copy of the user's */
+    const char *mark;     /* of the folder that the service offers: system/folder_mark.h */
+    const char *source;   /* its real path */
+    const char *software; /* the offer of base/software.h; may be NULL */
+    struct strbuf names;  /* of the user's folder, each with its NUL: run/util/folder.h */
+    struct strbuf words;  /* hold the strings of an address that was parsed */
 };
 
 void folder_address_format(const struct folder_address *address, struct strbuf *value);

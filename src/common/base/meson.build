@@ -3,7 +3,7 @@ base_lib = static_library('base', files('arena.c', 'buf.c', 'check.c', 'command_
   'folder_service.c', 'mounted.c', 'processor.c', 'locales.c',
   'elf_fit.c', 'loader.c', 'mem.c', 'open_record.c', 'owner.c', 'ports.c', 'program.c', 'ranks.c',
   'report.c', 'rng.c',
-  'setting.c', 'size.c', 'str.c', 'thresholds.c', 'units.c', 'utf8.c', 'vmname.c',
+  'setting.c', 'size.c', 'software.c', 'str.c', 'thresholds.c', 'units.c', 'utf8.c', 'vmname.c',
   'word_list.c'),
   include_directories: common_inc, pic: true)
 base_dep = declare_dependency(link_with: base_lib, include_directories: common_inc)

@@ -150,7 +150,7 @@ bool program_is_of_pvm(const char *file)
                                             PROGRAM_HOOK, NULL};
     const char *name = program_last_name(file);
     return str_equal(name, "pvm") || str_equal(name, "pvmd") || str_equal(name, "pvm-run") ||
-           str_has_any_prefix(name, libraries);
+           str_equal(name, "pvm-fs") || str_has_any_prefix(name, libraries);
 }
 
 /* As in python3.13t, a version may follow the name. */

@@ -4,6 +4,7 @@
 
 #include "base/each.h"
 #include "base/mem.h"
+#include "base/software.h"
 #include "base/thresholds.h"
 #include "base/str.h"
 #include "base/utf8.h"
@@ -165,8 +166,8 @@ static int refuse_option(struct reader *reader)
     }
     return refuse(reader,
                   "unknown option \"%.64s\": known are lo= dx= ep= wd= sp= bx= so= ip= id= "
-                  "port= via= ssh= slots= gpus= load= memfree= setup= python= slurm= "
-                  "partition= account= time= salloc=",
+                  "port= via= ssh= slots= gpus= load= memfree= setup= python= software= "
+                  "slurm= partition= account= time= salloc=",
                   word);
 }
 
@@ -226,6 +227,8 @@ static int take_option(struct reader *reader)
         return refuse(reader, "\"%.64s\": load= takes %s", word, THRESHOLD_LOAD_FORMS);
     if (place == &reader->common.memfree && !thresholds_set_memfree(&(struct thresholds){0}, value))
         return refuse(reader, "\"%.64s\": memfree= takes %s", word, THRESHOLD_MEMFREE_FORMS);
+    if (place == &reader->common.software && software_read_choice(value) == SOFTWARE_AUTOMATIC)
+        return refuse(reader, "\"%.64s\": write software=mine or software=host", word);
     if (place == &reader->common.nodes && !is_count(value, 1, HOST_NODES_MAX))
         return refuse(reader, "\"%.64s\": slurm= counts the nodes, from 1 to %d", word,
                       HOST_NODES_MAX);

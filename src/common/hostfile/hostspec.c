@@ -28,6 +28,7 @@ static const struct {
     {"salloc=", AT(salloc), false},   {"setup=", AT(setup), false},
     {"python=", AT(python), false},   {"load=", AT(load), false},
     {"memfree=", AT(memfree), false}, {"ssh=", AT(ssh), true},
+    {"software=", AT(software), false},
 #undef AT
 };
 
@@ -218,6 +219,13 @@ uint64_t host_spec_slurm_hash(const struct host_spec *spec)
 const char *host_spec_setup(const struct host_spec *spec)
 {
     return spec->setup && *spec->setup ? spec->setup : NULL;
+}
+
+const char *host_spec_software(const struct host_spec *spec)
+{
+    if (host_spec_setup(spec) || spec->nodes)
+        return "host";
+    return !spec->software && spec->python && *spec->python ? "host" : spec->software;
 }
 
 uint64_t host_setup_hash(const char *setup)

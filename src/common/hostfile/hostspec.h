@@ -54,6 +54,7 @@ struct host_spec {
     char *partition, *account, *time, *salloc; /* for the requests of these nodes */
     char *setup;          /* setup=: commands of the shell */
     char *python;         /* python=: the interpreter's command, for the shell */
+    char *software;       /* software=: base/software.h */
     uint32_t processors;  /* N of N/name; 0 = not given */
     bool is_here;         /* the name was a colon, and is now localhost */
     bool is_plain;        /* its own line states no login, port, gateway or option of ssh */
@@ -95,6 +96,8 @@ bool host_specs_conflict(const struct host_spec *a, const struct host_spec *b);
 uint64_t host_spec_slurm_hash(const struct host_spec *spec);
 /* NULL also for an empty setup=, which only sets a default aside. */
 const char *host_spec_setup(const struct host_spec *spec);
+/* The value of software=, or what the other options imply; NULL leaves the choice open. */
+const char *host_spec_software(const struct host_spec *spec);
 /* |setup| may be NULL. */
 uint64_t host_setup_hash(const char *setup);
 /* The same name and the same options. */

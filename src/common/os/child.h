@@ -69,6 +69,9 @@ struct child_request {
     /* May be NULL. It gets the program's path and the value of LD_LIBRARY_PATH, if any, and returns
      * a variable to replace that, or NULL. */
     const char *(*library_path)(struct arena *arena, const char *program, const char *given);
+    /* May be NULL. It returns true and writes the |path| if |debugger| will find the program in a
+     * place that this process does not see. */
+    bool (*find_elsewhere)(const struct child_request *request, char *path, size_t size_bytes);
     /* The spawn comes from another host, which may have changed the files (os/revalidate.h). */
     bool is_from_afar;
     bool is_on_node; /* so its daemon has asked another loader than ours about the program */

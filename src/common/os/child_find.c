@@ -46,7 +46,8 @@ enum child_result child_find(const struct child_request *request, char *path, si
                              char error[CHILD_ERROR_BYTES])
 {
     const char *search = request->search ? request->search : "";
-    if (spawn_find(request->file, search, path, size_bytes) == 0)
+    if ((request->find_elsewhere && request->find_elsewhere(request, path, size_bytes)) ||
+        spawn_find(request->file, search, path, size_bytes) == 0)
         return CHILD_STARTED;
     if (spawn_find_any(request->file, search, path, size_bytes) == 0)
         explain_unfit(path, error);

@@ -12,7 +12,7 @@ if have_os
     'cache.c', 'child_find.c', 'child_request.c', 'ignore.c', 'inventory.c',
     'digest.c', 'file_digest.c', 'inventory_listing.c', 'old_digest.c',
     'fitted.c', 'program_files.c', 'program_owner.c', 'revalidate.c', 'node_notice.c',
-    'locale_files.c', 'rank_files.c', 'ssh_identities.c', 'ssh_keys.c',
+    'locale_files.c', 'rank_files.c', 'software_files.c', 'ssh_identities.c', 'ssh_keys.c',
     'udp_batch.c', 'unixsock.c', 'watchpid.c', 'child_input.c', 'linger.c', 'process_attributes.c'),
     link_whole: load_hook_lib,
     c_args: os_args + (platform == 'linux' ? [] : ['-D_DEFAULT_SOURCE']),

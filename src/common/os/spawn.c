@@ -142,7 +142,7 @@ static int child_search_and_exec(const struct spawn_plan *plan)
 static int child_exec(const struct start *start)
 {
     const struct launch *launch = start->context;
-    const struct spawn_plan *plan = launch->plan;
+    struct spawn_plan own = *launch->plan, *plan = &own;
     if (plan->dies_with_us)
         children_die_with_parent();
     if (plan->new_session)
@@ -154,7 +154,7 @@ static int child_exec(const struct start *start)
     if (child_set_files(start) < 0)
         return errno;
     if (plan->enter)
-        plan->enter(plan->context);
+        plan->enter(plan->context, plan);
     else
         child_enter_directory(plan);
     limits_restore_files();

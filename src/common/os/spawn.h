@@ -37,8 +37,9 @@ struct spawn_plan {
      * that or for the exec. After a failure the child prints SPAWN_NOT_STARTED and strerror(), and
      * exits with 127. It takes a fork(), whose cost grows with the caller's size. */
     const char *search;
-    /* Not NULL: the child calls this instead of entering |directory|. It takes a fork() too. */
-    void (*enter)(const void *context);
+    /* Not NULL: the child calls this instead of entering |directory|, and it may change the
+     * child's copy of the plan. It takes a fork() too. */
+    void (*enter)(const void *context, struct spawn_plan *plan);
     const void *context;
 };
 

@@ -18,6 +18,7 @@
 #include "base/str.h"
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 /* Marks the replica of a folder that has the owner of /, and in which no other can write. */
 enum { PRIVATE_MOUNT_REPLICA_MODE = 01555 };
@@ -34,6 +35,15 @@ struct private_mount {
 /* The process must have one thread. Returns 0, or -1 with cause and remedy in |error|; it should
  * then exit. Its working directory is undefined afterwards. */
 int private_mount_make(const struct private_mount *wish, struct strbuf *error);
+/* Its two steps, for a process with several folders. The second ignores |joins|. */
+int private_mount_enter(struct strbuf *error);
+int private_mount_add(const struct private_mount *wish, struct strbuf *error);
+/* Takes on the mounts of the process |pid|, which has called these. The rules of
+ * private_mount_make() apply, but it returns -1 with errno. */
+int private_mount_join(pid_t pid);
+/* Writes a path by which a process outside reaches the |path| of |pid|. An absolute link on the way
+ * leads back outside. */
+void private_mount_reach(pid_t pid, const char *path, char *outside, size_t size_bytes);
 enum private_stub { STUB_ABSENT, STUB_UNUSED, STUB_COVERED };
 /* Writes the |stub| on the way to |path|, unless there is none. */
 enum private_stub private_mount_find_stub(const char *path, char *stub, size_t size_bytes);

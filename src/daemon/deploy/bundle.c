@@ -31,6 +31,7 @@ const struct bundle_member bundle_members[BUNDLE_MEMBERS] = {
     {"lib-", "/libfpvm3.so.3", "lib/libfpvm3.so.3"},
     {"lib-", "/pvm3/libpvm3seal.so", "lib/pvm3/libpvm3seal.so"},
     {"pvm-", "", "pvm"},
+    {"pvm-fs-", "", "pvm-fs"},
     FOR_RANKS("libpvm-rank.so"),
     FOR_RANKS("libpvm-opens.so"),
 #define MAIN(name) FOR_RANKS(name),

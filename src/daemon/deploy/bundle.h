@@ -15,10 +15,10 @@
 #include <stddef.h>
 
 enum {
-    BUNDLE_MEMBERS = 25,
+    BUNDLE_MEMBERS = 26,
     BUNDLE_LIBRARY = 2,
-    BUNDLE_CONSOLE = 6,
-    BUNDLE_FIRST_MPI = 7, /* the rest are the libraries for ranks (base/ranks.h) */
+    BUNDLE_CONSOLE = 6, /* this and the next need further libraries, and may stay behind */
+    BUNDLE_FIRST_MPI = 8, /* the rest are the libraries for ranks (base/ranks.h) */
     BUNDLE_BYTES_MAX = 1 << 30,
     BUNDLE_NEEDS_MAX = 24,
     BUNDLE_NAME_BYTES = 48,

@@ -26,7 +26,7 @@ if have_pvmd
     'tasks/descendants.c', 'tasks/folder_entry.c',
   'tasks/look.c', 'tasks/owned.c',
     'tasks/program_cache.c', 'tasks/program_search.c', 'tasks/programs.c', 'tasks/samples.c',
-    'tasks/own_library.c',
+    'tasks/own_library.c', 'tasks/users_software.c',
     'tasks/offers.c', 'tasks/rank_libraries.c', 'tasks/other_build.c', 'tasks/sent_locales.c',
     'tasks/program_fit.c', 'tasks/program_lend.c', 'tasks/program_question.c', 'tasks/tasks.c',
     'daemon_signals.c', 'loop.c', 'names.c', 'profile.c', 'rejoin.c', 'succession.c',

@@ -12,6 +12,7 @@
 #include "run/protocol/ask.h"
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
+#include "run/software/borrowed.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/worker/workplace.h"
@@ -35,6 +36,8 @@ struct agent {
     char loans_path[PATH_BYTES];
     struct live_tree tree;
     struct site site;
+    struct borrowed software;
+    bool has_told_fault;
     struct strbuf brief;
     struct strbuf inside;     /* COPY_INSIDE */
     struct strbuf shared;     /* word list, for the scene */
@@ -96,6 +99,7 @@ static void open_site(struct agent *agent, enum scene_kind kind, const char *dir
         .kind = kind,
         .own_project = kind != SCENE_SHARED && *agent->project ? agent->project : nullptr,
         .shared = &agent->shared,
+        .software = &agent->software.roots,
         .programs = &agent->place.programs,
         .returns_neighbours = kind != SCENE_SHARED && !site->plan.has_same_path,
         .command = strbuf_text(&agent->command)};
@@ -141,6 +145,8 @@ static void begin(struct agent *agent, const struct record *record)
     agent->arguments = record_text(record);
     need_memory(folder_address_parse(&agent->address, agent->arguments.text));
     text_drop(&agent->arguments, strlen(agent->arguments.text) + 1);
+    borrowed_open(&agent->software, agent->address.software, part_software_key(&agent->address),
+                  &place->problem);
     place->folders = agent->address.names;
     place->has_folder = folder_find(&place->folders, agent->project);
     if (!place->has_folder || plan->is_away)
@@ -427,6 +433,15 @@ static void take_record(struct agent *agent, const struct record *record)
     }
 }
 
+/* The service hears of it before the answer to its next order. */
+static void tell_fault(struct agent *agent)
+{
+    const char *fault = borrowed_fault(&agent->software);
+    if (fault && !agent->has_told_fault)
+        copy_put(&agent->sender.batch, COPY_FAULT, 0, fault);
+    agent->has_told_fault = fault != nullptr;
+}
+
 static void take_message(struct agent *agent)
 {
     struct strbuf inbox = {0};
@@ -441,6 +456,7 @@ static void take_message(struct agent *agent)
         agent->is_over = true;
     else if (tag == TAG_BATCH && source == agent->service)
         batch_unpack(&inbox);
+    tell_fault(agent);
     for (struct rd batch = text_reader(&inbox); record_next(&batch, &record);)
         take_record(agent, &record);
     strbuf_fini(&inbox);
@@ -483,6 +499,7 @@ int agent_serve(int service)
     }
     mirror_download_fini(&place->copy.download);
     site_close(&agent.site);
+    borrowed_close(&agent.software);
     scratch_close(&place->scratch);
     if (*agent.scratch_path && !must_stay(&agent))
         scratch_remove(agent.scratch_path);

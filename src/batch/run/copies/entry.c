@@ -12,6 +12,7 @@
 #include "run/copies/part.h"
 #include "run/copies/site.h"
 #include "run/copies/visit.h"
+#include "run/software/borrowed.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/loader/load.h"
@@ -38,6 +39,7 @@ struct entry {
     const char *seen;      /* the same, as the task sees it */
     bool is_copy, is_waived;
     struct watch watch;
+    struct borrowed software;
     struct strbuf mounts; /* word list: the further paths at which the task sees it */
     struct strbuf error;
 };
@@ -80,15 +82,23 @@ static bool must_ask(const struct entry *entry)
            !site_exists(address, entry->real);
 }
 
+/* Returns false if the host's agent has yet to decide whose software the task gets. */
+static bool find_software(struct entry *entry)
+{
+    return borrowed_find(&entry->software, entry->address.software,
+                         part_software_key(&entry->address));
+}
+
 /* The worker of a job must hear of each task in the job's own copy too, and wait for it. */
 static void find_folder(struct entry *entry, const char *self)
 {
     struct strbuf text = {0};
     const bool sees_source = part_find_source(&entry->address, entry->real);
     entry->is_copy = !sees_source || entry->address.is_copy;
-    if (!entry->is_copy && !must_ask(entry))
+    if (!entry->is_copy && !must_ask(entry) && find_software(entry))
         return;
     const enum visit_outcome outcome = visit_service(self, &text);
+    (void)find_software(entry);
     entry->is_waived = outcome == VISIT_WAIVED;
     entry->address.has_same_path |= outcome == VISIT_MOUNT;
     if (outcome == VISIT_PLACE || outcome == VISIT_MOUNT) {
@@ -227,9 +237,18 @@ static void choose_file(const struct entry *entry, char **word)
     need_memory(*word != NULL);
 }
 
+/* The daemon may have found the host's own program of that name, which her software replaces. */
+static void choose_command(const struct borrowed *software, char **word)
+{
+    const char *command = software_find_command(&software->offer, software->use, *word);
+    const bool is_hers = borrowed_covers(software, *word) && access(*word, F_OK) == 0;
+    if (command && **word == '/' && !is_hers)
+        *word = (char *)command;
+}
+
 /* ---- variables ---- */
 
-static void reveal_variables(void)
+static void reveal_variables(const struct entry *entry)
 {
     static const char *const names[] = {FOLDER_HIDDEN "LD_LIBRARY_PATH",
                                         FOLDER_HIDDEN "LD_PRELOAD"};
@@ -239,6 +258,9 @@ static void reveal_variables(void)
             set_variable(names[i] + strlen(FOLDER_HIDDEN), value);
         unsetenv(names[i]);
     }
+    borrowed_move_libraries(&entry->software);
+    if (entry->software.use != SOFTWARE_USES_NONE)
+        set_variable(SOFTWARE_VARIABLE, entry->address.software);
 }
 
 /* The spawner's variables have the path of its own copy. */
@@ -293,6 +315,7 @@ static void move_variables(const struct entry *entry)
     place.environment = environ;
     place.copy.scratch = &place.scratch;
     keep_cache(&place);
+    text_append(&place.kept_paths, &entry->software.roots);
     if (entry->is_copy) {
         words_add(&place.folders, entry->address.source);
         text_append(&place.folders, &entry->address.names);
@@ -312,7 +335,7 @@ static bool is_bare_home(const struct entry *entry)
 static void set_variables(const struct entry *entry)
 {
     static struct strbuf ceiling;
-    reveal_variables();
+    reveal_variables(entry);
     if (!entry->address.has_same_path && !is_bare_home(entry))
         move_variables(entry);
     set_variable(FOLDER_HERE, entry->seen);
@@ -336,6 +359,9 @@ static bool keeps_its_start(const struct entry *entry)
 
 static void prepare_task(struct entry *entry, char **command)
 {
+    if (borrowed_join(&entry->software, &entry->error) < 0)
+        return;
+    choose_command(&entry->software, command);
     choose_mounts(entry);
     unsetenv(OPEN_RECORD_VARIABLE);
     if (entry->address.tid == 0)
@@ -343,7 +369,7 @@ static void prepare_task(struct entry *entry, char **command)
     else if (!entry->is_waived)
         (void)site_enter(&entry->watch, &entry->address, entry->real);
     if (keeps_its_start(entry)) {
-        reveal_variables();
+        reveal_variables(entry);
         return;
     }
     for (char **word = command; *word; word++)
@@ -364,8 +390,11 @@ static void execute_task(struct entry *entry, char **argv)
     if (is_watched)
         watch_attach(&entry->watch, &plan);
     environ = (char **)plan.environment;
-    load_execute_task((char **)plan.argv, entry->address.names.text,
-                      entry->is_waived ? entry->address.names.text : entry->real);
+    if (entry->software.use == SOFTWARE_USES_SYSTEM) /* the loader has all her libraries */
+        execv(*plan.argv, plan.argv);
+    else
+        load_execute_task((char **)plan.argv, entry->address.names.text,
+                          entry->is_waived ? entry->address.names.text : entry->real);
 }
 
 int entry_main(char **argv)

@@ -292,6 +292,9 @@ static void take_text(struct host_copy *copy, const struct record *record,
     case COPY_NAME:
         hub_answer(copy->hub, (enum folder_answer)record->number, copy->host, text);
         break;
+    case COPY_FAULT:
+        verdicts_take_fault(copy->hub, copy->host, text, &copy->unfit);
+        break;
     case RECORD_NOTE:
         display_warn(&copy->hub->origin.display, copy->host, text);
         break;

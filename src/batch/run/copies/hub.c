@@ -2,7 +2,10 @@
 /* An answer has each word once. */
 #include "run/copies/hub.h"
 
+#include "run/software/offer.h"
 #include "run/util/tree.h"
+
+#include <pvm3.h>
 
 void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text)
 {
@@ -14,4 +17,22 @@ void hub_answer(struct hub *hub, enum folder_answer code, const char *host, cons
     if (set_add(&hub->answered, path_key(word.text)))
         words_add(&hub->answer, word.text);
     strbuf_fini(&word);
+}
+
+/* Her Python is not started for a launch that has no other host. */
+void hub_offer_software(struct hub *hub)
+{
+    int host_count = 0;
+    if (!hub->software_choice)
+        return;
+    pvm_config(&host_count, nullptr, nullptr);
+    const struct software_plan plan = {.choice = hub->software_choice,
+                                       .runs = &hub->runs,
+                                       .per_host = &hub->per_host,
+                                       .has_ranks = hub->judge_plan.work == WORK_RANKS,
+                                       .compares_packages = host_count > 1 &&
+                                                            !hub->judge_plan.keeps_own_packages};
+    offer_make(&plan, &hub->software);
+    offer_set_origin(&hub->software, hub->tid);
+    hub->address.software = strbuf_text(&hub->software);
 }

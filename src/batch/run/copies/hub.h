@@ -15,15 +15,18 @@ struct hub {
     struct read_only read_only;
     struct strbuf greeting; /* body of COPY_BEGIN */
     struct origin origin;
-    bool watches_copies;    /* --watch */
-    bool has_told_change;   /* --warned */
-    bool is_detached;       /* --detached */
-    bool has_used_copy;     /* a task has worked in one */
-    uint64_t listed_us;     /* when the latest listing began, since 1970 */
-    struct strbuf answer;   /* word list: for the launcher's present request */
-    struct map answered;    /* path_key() of its words */
-    bool watches_early;     /* --watch-early */
-    struct strbuf per_host; /* word list: the patterns of that option */
+    bool watches_copies;         /* --watch */
+    bool has_told_change;        /* --warned */
+    bool is_detached;            /* --detached */
+    bool has_used_copy;          /* a task has worked in one */
+    uint64_t listed_us;          /* when the latest listing began, since 1970 */
+    struct strbuf answer;        /* word list: for the launcher's present request */
+    struct map answered;         /* path_key() of its words */
+    bool watches_early;          /* --watch-early */
+    struct strbuf per_host;      /* word list: the patterns of that option */
+    const char *software_choice; /* --software */
+    struct strbuf runs;          /* word list: the values of that option */
+    struct strbuf software;      /* the offer in |address| */
     struct judge_plan judge_plan;
     struct judge *judge;       /* nullptr if no task is watched */
     const char *evidence_path; /* --evidence */
@@ -37,5 +40,7 @@ struct hub {
 
 /* Adds a word to the answer, unless that has it. A |host| that is not NULL makes it a pair. */
 void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text);
+/* Puts the user's software into the address, if the launcher has asked for that. */
+void hub_offer_software(struct hub *hub);
 
 #endif

@@ -3,6 +3,7 @@
 #include "run/copies/part.h"
 
 #include "base/each.h"
+#include "base/hash.h"
 #include "base/owner.h"
 #include "libpvm/private.h"
 #include "os/node_notice.h"
@@ -10,6 +11,7 @@
 #include "os/signals.h"
 #include "run/protocol/machine.h"
 #include "run/util/folder.h"
+#include "settings/settings.h"
 #include "system/folder_mark.h"
 #include "system/proctable.h"
 
@@ -68,6 +70,12 @@ bool part_find_source(const struct folder_address *address, char path[PATH_BYTES
     str_copy(path, PATH_BYTES, address->source);
     return has_mark(path, address->mark) ||
            (folder_find(&address->names, path) && has_mark(path, address->mark));
+}
+
+uint64_t part_software_key(const struct folder_address *address)
+{
+    const char *daemon = settings_text(SETTING_PVMSOCK);
+    return hash_text(folder_address_key(address), daemon ? daemon : "");
 }
 
 static void note_user(void *context, pid_t pid)

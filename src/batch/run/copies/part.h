@@ -16,6 +16,8 @@ int part_enrol(void);
 bool part_wait(int fd, int timeout_ms);
 /* Writes the path at which this computer sees the very folder of |address|, or returns false. */
 bool part_find_source(const struct folder_address *address, char path[PATH_BYTES]);
+/* The key of run/software/borrowed.h for this host, which may share its computer with others. */
+uint64_t part_software_key(const struct folder_address *address);
 /* Waits for the processes that have begun in |folder|, as a slot does for those of a job. Returns
  * NULL, or the name of one that stays. */
 const char *part_await_users(const char *folder);

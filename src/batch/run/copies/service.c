@@ -654,6 +654,10 @@ static char **take_options(struct service *service, char **words)
             hub->evidence_path = *++words;
         else if (str_equal(*words, "--per-host") && words[1])
             words_add(&hub->per_host, *++words);
+        else if (str_equal(*words, "--software") && words[1])
+            hub->software_choice = *++words;
+        else if (str_equal(*words, "--runs") && words[1])
+            words_add(&hub->runs, *++words);
         else if (str_equal(*words, "--for-job") && words[1])
             service->job_address = *++words;
         else
@@ -700,6 +704,7 @@ static void open_service(struct service *service, char **arguments)
     struct hub *hub = &service->fleet.hub;
     struct origin *origin = &hub->origin;
     hub->site.plan.has_same_path = hub->address.has_same_path;
+    hub_offer_software(hub);
     verdicts_open(hub);
     folder_address_format(&hub->address, &hub->greeting);
     text_add(&hub->greeting, "", 1);

@@ -161,3 +161,12 @@ void verdicts_read_own_site(struct hub *hub, bool has_ended)
     verdicts_take_report(hub, &reporter, text_reader(&bytes), asked_us);
     strbuf_fini(&bytes);
 }
+
+void verdicts_take_fault(struct hub *hub, const char *host, const char *clause,
+                         struct strbuf *unfit)
+{
+    struct findings findings = {.has_bad_read = true};
+    text_addf(&findings.messages, "on %s %s%c", host, clause, 0);
+    answer_findings(hub, &(struct reporter){.host = host, .unfit = unfit}, &findings);
+    findings_fini(&findings);
+}

@@ -25,5 +25,8 @@ void verdicts_take_report(struct hub *hub, const struct reporter *reporter, stru
 /* Answers a verdict of run/copies/sharing.h. */
 void verdicts_answer_shared(struct hub *hub, const char *message);
 void verdicts_read_own_site(struct hub *hub, bool has_ended);
+/* Gives a bad verdict on what was read on |host|, and makes it the word list |unfit|. */
+void verdicts_take_fault(struct hub *hub, const char *host, const char *clause,
+                         struct strbuf *unfit);
 
 #endif

@@ -110,6 +110,8 @@ static void consider_word(struct finder *finder, const char *word, enum word_rol
         return;
     const bool is_run = role == WORD_SCRIPT || is_in_path ||
                         (is_started && strchr(word, '/') && access(path, X_OK) == 0);
+    if (is_run && finder->search->runs)
+        words_add(finder->search->runs, path);
     if (!is_run || !program_files_belong_to_user(path, getenv("HOME")))
         return;
     code.use = use_of(finder, &status);

@@ -29,6 +29,7 @@ struct named_code_search {
     const struct template *template;
     const char *folder;     /* the working directory */
     const char *first_path; /* of the first word, if that is a program of its own; or "" */
+    struct strbuf *runs;    /* gets the path of each program and script of any owner; or NULL */
     bool is_elsewhere;      /* jobs run in another folder, so relative paths mean other files */
 };
 

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/names.h"
 #include "base/size.h"
+#include "base/software.h"
 #include "jobs/run_report.h"
 #include "run/options/unsupported.h"
 #include "run/util/quantity.h"
@@ -43,6 +44,12 @@ static const char *parse_name(void *member, const char *value)
     return *value && *value != '-' && strlen(value) <= RUN_NAME_BYTES_MAX
                ? NULL
                : "a name of up to 64 bytes that does not begin with -";
+}
+
+static const char *parse_software(void *member, const char *value)
+{
+    *(const char **)member = value;
+    return software_read_choice(value) == SOFTWARE_AUTOMATIC ? "mine or host" : NULL;
 }
 
 static const char *parse_word(void *member, const char *value)

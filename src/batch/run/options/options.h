@@ -76,7 +76,7 @@ struct options {
     bool only_hosts, no_local, no_env, is_nonall, copies_program, copies_folder, transfers_input;
     bool has_same_path;
     struct strbuf read_only, per_host, basefiles, transfers, returns, trcs;
-    const char *workdir, *tmpdir;
+    const char *workdir, *tmpdir, *software;
     bool has_private_tmp;
 
     uint32_t tries;

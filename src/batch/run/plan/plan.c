@@ -15,10 +15,13 @@
 #include "base/mounted.h"
 #include "base/names.h"
 #include "base/program.h"
+#include "base/software.h"
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
 #include "run/options/secrets.h"
+#include "run/plan/apart.h"
+#include "run/plan/run_software.h"
 #include "run/protocol/launch_job.h"
 #include "run/util/folder.h"
 #include "run/util/termseq.h"
@@ -52,8 +55,10 @@ static bool copies_first(const struct plan *plan)
 static void find_named_code(struct plan *plan)
 {
     const struct named_code_search search = {&plan->options->template, plan->folders.text,
-                                             plan->program_path,
+                                             plan->program_path, &plan->runs,
                                              named_workdir(plan->options) != NULL};
+    if (*plan->program_path)
+        words_add(&plan->runs, plan->program_path);
     if (!named_code_find(&search, &plan->named_code))
         text_addf(&plan->warnings,
                   "only the first %d scripts and programs of the command are "
@@ -120,54 +125,6 @@ static void find_basefiles(struct plan *plan, struct strbuf *error)
     }
 }
 
-static void set_apart(const struct plan *plan, const char *name, struct map *keys)
-{
-    char whole[PATH_BYTES];
-    struct strbuf paths = {0};
-    struct stat status;
-    path_format(whole, "%s/%s", *name == '/' ? "" : plan->folders.text, name);
-    words_add(&paths, whole);
-    tree_match(whole, &paths);
-    WORDS_EACH(path, &paths)
-        if (stat(path, &status) == 0)
-            set_add(keys, inode_key(&status));
-    strbuf_fini(&paths);
-}
-
-void plan_set_apart(const struct plan *plan, const struct strbuf *patterns, struct map *keys)
-{
-    const struct options *options = plan->options;
-    struct binding job = {0};
-    struct strbuf name = {0};
-    size_t column = 0;
-    for (char **word = options->sources; *word; word++) {
-        if (is_source_mark(*word)) {
-            column += word != options->sources ? 1 : 0;
-            continue;
-        }
-        text_cut(&job.values, 0);
-        for (size_t i = 0; i < column; i++)
-            words_add(&job.values, "");
-        words_add(&job.values, *word);
-        WORDS_EACH(pattern, patterns) {
-            text_cut(&name, 0);
-            template_expand_for(&options->template, pattern, &job, *word, &name);
-            set_apart(plan, strbuf_text(&name), keys);
-        }
-    }
-    strbuf_fini(&job.values);
-    strbuf_fini(&name);
-}
-
-void plan_find_apart(struct plan *plan)
-{
-    if (!plan->options->copies_folder)
-        return;
-    WORDS_EACH(path, &plan->basefiles)
-        set_apart(plan, path, &plan->apart);
-    plan_set_apart(plan, &plan->options->transfers, &plan->apart);
-}
-
 static bool has_inputs(const struct plan *plan)
 {
     const struct options *options = plan->options;
@@ -197,6 +154,8 @@ static void check_options(const struct plan *plan, struct strbuf *error)
     if (plan->view && options->detaches)
         text_fail(error, "a detached run would outlive the copy of --same-path in which this "
                          "command runs; leave out --detach here");
+    if (options->detaches && software_read_choice(options->software) == SOFTWARE_MINE)
+        text_fail(error, SOFTWARE_DETACHED_REFUSAL);
     if (options->copies_folder && options->workdir)
         text_fail(error,
                   "with %s, jobs run in this directory or its copy; leave out --workdir, and write "
@@ -244,7 +203,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     find_basefiles(plan, error);
     read_only_find(&plan->read_only, &options->read_only,
                    options->after.length + options->after_any.length > 0, error);
-    plan_find_apart(plan);
+    apart_find(plan->options, plan->folders.text, &plan->basefiles, &plan->apart);
     find_program(plan, error);
     check_options(plan, error);
     return text_status(error);
@@ -255,6 +214,7 @@ void plan_fini(struct plan *plan)
     strbuf_fini(&plan->folders);
     strbuf_fini(&plan->program);
     strbuf_fini(&plan->named_code);
+    strbuf_fini(&plan->runs);
     strbuf_fini(&plan->basefiles);
     map_fini(&plan->base_folders);
     read_only_fini(&plan->read_only);
@@ -631,6 +591,7 @@ static void send_setup(const struct plan *plan, struct site *site)
         .program = plan->program,
         .variables = is_same_computer ? plan->variables.here : plan->variables.elsewhere,
         .returns = options->returns,
+        .software = run_software_offer(options, &plan->runs, is_same_computer),
         .timeout_us = options->timeout.us,
         .memory_bytes = options->memory_bytes,
         .linger_us = options->linger_us,

@@ -36,6 +36,7 @@ struct plan {
     struct strbuf program; /* that each host must have; empty if that is not known */
     char program_path[PATH_BYTES];
     struct strbuf named_code;
+    struct strbuf runs;      /* word list: as in struct named_code_search */
     struct strbuf basefiles; /* word list, with the patterns expanded */
     uint64_t basefile_bytes;
     struct map base_folders; /* inode_key() of those among them that a copy has in their places */
@@ -82,10 +83,6 @@ struct site {
 
 /* Also checks the files that the options name. 0, or -1 with |error|. */
 int plan_init(struct plan *plan, const struct options *options, struct strbuf *error);
-/* Sets |apart|, also in a plan that was stored. */
-void plan_find_apart(struct plan *plan);
-/* Adds the inode_key() of what the |patterns| name, for each input that follows a :::. */
-void plan_set_apart(const struct plan *plan, const struct strbuf *patterns, struct map *keys);
 void plan_fini(struct plan *plan);
 /* Lists one of the PLAN_PROGRAMS as program_files_list() does, or returns false if each host runs
  * its own. A program that cannot be listed has only its |source|. */

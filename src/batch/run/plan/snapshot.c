@@ -8,6 +8,7 @@
 #include "run/files/bare_copy.h"
 #include "run/files/named_files.h"
 #include "run/mirror/hashing.h"
+#include "run/plan/apart.h"
 #include "run/storing/placement.h"
 #include "run/util/first_names.h"
 #include "run/util/tree.h"
@@ -110,7 +111,7 @@ static bool try_listing(struct choice *choice, struct strbuf *inventory)
     inventory_make(inventory, &source);
     if (options->copies_folder && options->returns.length > 0 &&
         inventory_exceeds(inventory, INVENTORY_SMALL)) {
-        plan_set_apart(plan, &options->returns, &apart);
+        apart_add(options, plan->folders.text, &options->returns, &apart);
         strbuf_fini(inventory);
         inventory_make(inventory, &source);
     }

@@ -66,6 +66,7 @@ enum {
     COPY_WATCH, /* to an agent whose copy is made: send COPY_CHANGED at its first change */
     COPY_CHANGED,
     COPY_SUPPLIED, /* both ways, if there is no copy: behind the files of RECORD_OUTSIDE */
+    COPY_FAULT,    /* from an agent: -; why its tasks may have missed a file, as a clause */
     COPY_WISH      /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 

@@ -190,6 +190,7 @@ struct setup {
     struct strbuf variables, named_variables; /* word lists: run/options/variables.h */
     struct strbuf returns;                    /* word list */
     struct strbuf workdir;                    /* of each job; empty = the folder of the run */
+    struct strbuf software;                   /* the offer of base/software.h, without origin */
     struct strbuf term_seq;                   /* run/util/termseq.h */
     uint64_t timeout_us, memory_bytes;        /* 0 = no limit */
     uint64_t linger_us;

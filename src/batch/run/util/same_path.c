@@ -38,7 +38,7 @@ static const char *note_of(const char *notes, const char *path, char note[PATH_B
     return path_format(note, "%s/%016" PRIx64, notes, hash_text(path_key(host), path));
 }
 
-static void note_stub(const char *path)
+void same_path_note(const char *path)
 {
     char notes[PATH_BYTES], note[PATH_BYTES];
     struct strbuf refusals = {0};
@@ -66,7 +66,7 @@ static int mount_copy(const struct strbuf *names, const char *copy, enum same_pa
         if (*folder_path_of(name, path) == '/')
             words_add(&paths, path);
     WORDS_EACH(each, &paths)
-        note_stub(each);
+        same_path_note(each);
     const char **list = (const char **)words_array(&paths);
     const struct private_mount wish = {
         .folder = copy, .paths = list, .joins = use == SAME_PATH_SHARED};

@@ -25,6 +25,8 @@ int same_path_enter(const struct strbuf *names, const char *copy, enum same_path
                     struct strbuf *error);
 /* Returns what that would. With empty |names| it only asks whether this host allows the option. */
 int same_path_try(const struct strbuf *names, const char *copy, struct strbuf *error);
+/* Notes that |path| may get a stub. The two calls above do that themselves. */
+void same_path_note(const char *path);
 /* Call it when the processes that have entered are gone. */
 void same_path_release(const struct strbuf *names);
 void same_path_release_one(const char *path);

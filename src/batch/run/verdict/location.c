@@ -96,7 +96,8 @@ static enum region region_outside(const struct surroundings *around, const char 
     const struct brief *brief = around->brief;
     const char *in_home = path_below(path, strbuf_text(&brief->home));
     const char *in_venv = path_below(path, strbuf_text(&brief->venv));
-    if (location_is_among(around->scene->shared, name) || is_of_pvm(name))
+    if (location_is_among(around->scene->shared, name) ||
+        location_is_among(around->scene->software, name) || is_of_pvm(name))
         return REGION_OWN;
     if (brief_has_in_project(brief, path) || (in_venv && str_has_prefix(in_venv, "bin/")))
         return REGION_OUTSIDE;

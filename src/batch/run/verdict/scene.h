@@ -18,6 +18,7 @@ struct scene {
     const char *own_project; /* the host's own version of her directory, or nullptr */
     /* Word lists of absolute paths; may be nullptr. Nothing at or below them is judged. */
     const struct strbuf *shared;   /* proved to be hers, such as a shared home */
+    const struct strbuf *software; /* hers too, but only the programs see it: base/software.h */
     const struct strbuf *returned; /* the same for writes: they come back, as by --return */
     /* Word lists too. The programs see the directory |shadow| at the paths |shown|
      * (run/files/outside_places.h). Her |programs| may run from this host's cache. */

@@ -364,7 +364,8 @@ static void hear_uses(struct hearing *hearing, uint32_t since)
     struct use use;
     for (const struct open_entry *entry = nullptr;
          (entry = open_record_next_changed(record, entry, since));) {
-        if (!is_news(hearing, entry))
+        if (!is_news(hearing, entry) ||
+            location_is_among(hearing->around.scene->software, open_entry_name(record, entry)))
             continue;
         describe(hearing, entry, &use);
         if (use.flags & OPEN_EXISTED && imports_note_package(&witness->imports, use.here))

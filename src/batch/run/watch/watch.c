@@ -44,6 +44,16 @@ static const char *link_path(const struct watch *watch, char path[PATH_BYTES])
     return path_format(path, "%s.so", watch->path);
 }
 
+static struct {
+    char helper[PATH_BYTES], library[PATH_BYTES];
+} other_recorder;
+
+void watch_use_recorder(const char *program, const char *libraries)
+{
+    str_copy(other_recorder.helper, PATH_BYTES, program);
+    path_format(other_recorder.library, "%s/" RANKS_LIBRARIES "/" OPEN_HOOK, libraries);
+}
+
 /* The last place is that in a bundle. LD_PRELOAD cannot name a path with a blank or a colon, so
  * such a library gets a link beside the record. */
 static void find_recorder(const struct watch *watch)
@@ -52,10 +62,14 @@ static void find_recorder(const struct watch *watch)
     struct open_record *record = watch->record;
     const char *library = self_library(pvm_version());
     self_program(record->helper, sizeof(record->helper));
-    if (!(library && find_library_beside(library, "", path)) &&
-        !find_library_beside(record->helper, "../lib/", path) &&
-        !find_library_beside(record->helper, "lib/", path))
+    if (*other_recorder.helper) {
+        str_copy(record->helper, sizeof(record->helper), other_recorder.helper);
+        str_copy(path, sizeof(path), other_recorder.library);
+    } else if (!(library && find_library_beside(library, "", path)) &&
+               !find_library_beside(record->helper, "../lib/", path) &&
+               !find_library_beside(record->helper, "lib/", path)) {
         return;
+    }
     if (!strpbrk(path, " :"))
         str_copy(record->library, sizeof(record->library), path);
     else if (!strpbrk(link_path(watch, link), " :") && symlink(path, link) == 0)

@@ -33,6 +33,10 @@ struct watch_plan {
  * OPEN_GAP_NO_RECORDER. */
 bool watch_is_supported(void);
 
+/* Later records name the recorder of another installation, which the programs will see: its pvm-run
+ * and the directory of its libraries. */
+void watch_use_recorder(const char *program, const char *libraries);
+
 /* Returns 0, EEXIST if another process on this computer has made the record of that key, or another
  * errno value if no temporary directory has room for it. */
 int watch_open(struct watch *watch, const struct watch_plan *plan);

@@ -37,6 +37,7 @@ void job_folder_offer(struct job_folder *folder, struct workplace *place,
                                            .is_copy = collection->slot_tree != NULL,
                                            .mark = mark,
                                            .source = real,
+                                           .software = place->setup.software.text,
                                            .names = place->folders};
     text_addf(&folder->variable, ASSIGNMENT);
     folder_address_format(&address, &folder->variable);

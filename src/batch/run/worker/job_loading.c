@@ -65,7 +65,8 @@ int job_loading_spawn(struct workplace *place, const struct spawn_plan *plan, pi
     const char *folder = place->setup.uses_scratch ? plan->directory : place->here;
     struct strbuf settings = {0};
     /* The daemons provide for ranks, and would carry the hook's path to hosts that lack it. */
-    if (!loading->is_on || place->launch.has_ranks || !self_program(helper, sizeof(helper)))
+    if (!loading->is_on || place->launch.has_ranks || place->software.use == SOFTWARE_USES_SYSTEM ||
+        !self_program(helper, sizeof(helper)))
         return spawn_process(plan, pid);
     text_addf(&settings, "%s\t%s\t%d\t%s\t%s", helper, scratch_top(&place->scratch),
               *loading->gateway, strbuf_text(&place->folders),

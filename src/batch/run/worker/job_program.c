@@ -247,12 +247,14 @@ static void warn_of_assignment(struct job_program *program)
                                "may be missing or stale; set the variable before `pvm run`");
 }
 
-/* Borrows |description|. False if it is none. */
+/* Borrows |description|. False if it is none, or if the jobs find that very file among the user's
+ * software. */
 static bool set_description(struct request *request, struct rd description)
 {
     request->answer.description = description.at;
     request->answer.length = rd_left(&description);
-    return program_read(&request->described, description.at, rd_left(&description));
+    return program_read(&request->described, description.at, rd_left(&description)) &&
+           !borrowed_covers(&request->place->software, request->described.files->name);
 }
 
 static int ask_daemon(struct request *request, const char *own, const char *copy)

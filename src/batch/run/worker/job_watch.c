@@ -162,6 +162,7 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
                                 .directory = record->seen,
                                 .own_project = has_own ? own_project : nullptr,
                                 .shared = &shared,
+                                .software = &place->software.roots,
                                 .returned = &returned,
                                 .shown = &shown,
                                 .programs = &place->programs,

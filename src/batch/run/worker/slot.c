@@ -103,21 +103,25 @@ static void spill_pipes(struct slot *slot)
     }
 }
 
-/* In the job's process. */
-static void enter_mounts(const void *context)
+/* In the job's process. Only there can the recorder examine a program of the user's software. */
+static void enter_mounts(const void *context, struct spawn_plan *plan)
 {
-    const struct slot *slot = context;
+    struct slot *slot = (struct slot *)context;
     struct strbuf error = {0};
     if (workplace_enter(slot->place, slot->job.number, strbuf_text(&slot->collection.folder),
-                        &error) == 0)
-        return;
-    dprintf(STDERR_FILENO, "pvm run: %s\n", error.text);
-    _exit(EXIT_CANNOT_RUN);
+                        &error) < 0) {
+        dprintf(STDERR_FILENO, "pvm run: %s\n", error.text);
+        _exit(EXIT_CANNOT_RUN);
+    }
+    plan->directory = nullptr;
+    if (slot->place->software.use != SOFTWARE_USES_NONE)
+        job_watch_attach(&slot->watch, plan);
 }
 
 static int spawn_watched(struct slot *slot, struct spawn_plan plan)
 {
-    job_watch_attach(&slot->watch, &plan);
+    if (slot->place->software.use == SOFTWARE_USES_NONE)
+        job_watch_attach(&slot->watch, &plan);
     return job_loading_spawn(slot->place, &plan, &slot->pid);
 }
 
@@ -499,10 +503,22 @@ static void take_file_error(struct slot *slot, struct strbuf *error)
     strbuf_fini(error);
 }
 
+/* The job may have ignored the error, and the next would get it too. */
+static void check_software(struct slot *slot)
+{
+    struct workplace *place = slot->place;
+    const char *fault = borrowed_fault(&place->software);
+    if (!fault)
+        return;
+    slot->result.exit_status = text_fail(&slot->result.reason, "%s", fault);
+    text_fail(&place->problem, "a job %s", fault);
+}
+
 static void gather_files(struct slot *slot)
 {
     const struct watched_job job = watched(slot);
     struct strbuf error = {0};
+    check_software(slot);
     slot->collection.record = job_watch_end(&job, slot->started_us);
     if (slot->collection.slot_tree && !scratch_is_damaged(&slot->place->scratch))
         folder_copy_tell_opened(&slot->place->copy, slot->collection.slot_tree,

@@ -282,6 +282,7 @@ static void take_setup(struct worker *worker, const struct record *record)
         return;
     }
     workplace_prepare(place);
+    workplace_borrow(place, worker->gateway);
     place->standby = (struct standby_copy){&place->launch, place->setup.run, &place->scratch,
                                            .batch = place->batch};
     job_locales_provide(place);
@@ -742,6 +743,7 @@ static void finish_worker(struct worker *worker)
         watch_close(&slot->watch.watch);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);
+    borrowed_close(&worker->place.software);
     guard_clean(worker->place.guard);
     grants_close(&worker->place.grants);
     share_close(&worker->share);

@@ -11,6 +11,7 @@
 #include "run/files/intake.h"
 #include "run/files/named_files.h"
 #include "run/options/variables.h"
+#include "run/software/offer.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -306,6 +307,18 @@ void workplace_prepare(struct workplace *place)
         revalidate_program(setup->program.text, place->search);
 }
 
+void workplace_borrow(struct workplace *place, int gateway)
+{
+    struct strbuf *offer = &place->setup.software;
+    offer_set_origin(offer, gateway);
+    borrowed_open(&place->software, strbuf_text(offer), 0, &place->problem);
+    if (place->software.use == SOFTWARE_USES_NONE)
+        return;
+    text_append(&place->kept_paths, &place->software.roots);
+    text_addf(&place->software_variable, SOFTWARE_VARIABLE "=%s", offer->text);
+    workplace_set_variable(place, place->software_variable.text);
+}
+
 void workplace_take_folder(struct workplace *place, const struct record *record)
 {
     if (!place->setup.uses_scratch)
@@ -360,7 +373,8 @@ void workplace_release(struct workplace *place, uint64_t job)
 
 bool workplace_has_mounts(const struct workplace *place, uint64_t job)
 {
-    return place->mounts_folder || outside_places_have_mounts(&place->outside, job);
+    return place->mounts_folder || place->software.use != SOFTWARE_USES_NONE ||
+           outside_places_have_mounts(&place->outside, job);
 }
 
 /* The copy is mounted last, since the way to it may lie in the shadow. */
@@ -369,7 +383,8 @@ int workplace_enter(const struct workplace *place, uint64_t job, const char *fol
 {
     char path[PATH_BYTES];
     path_reached(place->here, folder, path);
-    if (outside_places_enter(&place->outside, job, error) < 0)
+    if (borrowed_join(&place->software, error) < 0 ||
+        outside_places_enter(&place->outside, job, error) < 0)
         return -1;
     if (place->mounts_folder)
         return same_path_enter(&place->folders, *folder ? folder : place->here, SAME_PATH_ALONE,
@@ -385,7 +400,7 @@ int workplace_find(const struct workplace *place, const char *folder, const char
     char whole[PATH_BYTES];
     if (*folder && program_is_relative_path(name))
         name = path_format(whole, "%s/%s", folder, name);
-    return spawn_find(name, place->search, path, PATH_BYTES);
+    return borrowed_find_program(&place->software, name, place->search, path);
 }
 
 static bool find_sent_program(struct workplace *place, const char *name)
@@ -409,8 +424,12 @@ static bool find_spawnable(const char *name, char path[PATH_BYTES])
     return search && spawn_find(name, search, path, PATH_BYTES) == 0;
 }
 
-static const char *missing_remedy(const struct workplace *place, const char *name)
+static const char *missing_remedy(const struct workplace *place, const char *name,
+                                  char text[PATH_BYTES])
 {
+    if (place->software.hindrance.length > 0)
+        return path_format(text, "it cannot use your software, because %s",
+                           place->software.hindrance.text);
     if (program_interpreter_folder(name))
         return "install it there: PVM does not send an interpreter or a venv";
     if (place->launch.has_ranks)
@@ -438,7 +457,8 @@ static void find_program(struct workplace *place, const char *name)
         text_fail(&place->problem, "there is no program %s; check its name%s", name,
                   strchr(name, '/') ? "" : "; a function of bash needs `export -f NAME` first");
     } else {
-        text_fail(&place->problem, "there is no program %s; %s", name, missing_remedy(place, name));
+        text_fail(&place->problem, "there is no program %s; %s", name,
+                  missing_remedy(place, name, path));
     }
 }
 

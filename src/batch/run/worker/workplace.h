@@ -8,6 +8,7 @@
 #ifndef RUN_WORKER_WORKPLACE_H
 #define RUN_WORKER_WORKPLACE_H
 
+#include "run/software/borrowed.h"
 #include "run/worker/grants.h"
 #include "run/worker/guard.h"
 #include "run/files/collect.h"
@@ -48,6 +49,7 @@ struct workplace {
     struct grants grants;
     struct named_paths named_paths;
     struct job_loading loading;
+    struct borrowed software;
     struct folder_copy copy;
     struct outside_places outside;
     struct strbuf kept_paths; /* word list: may lead out of the copy, as to a compared program */
@@ -63,6 +65,7 @@ struct workplace {
     char own[OWN_COUNT][PATH_BYTES + 32]; /* as into these */
     char own_tmpdir[PATH_BYTES + 32];     /* and with --private-tmp into this */
     struct strbuf view_variable;          /* or with --same-path into this */
+    struct strbuf software_variable;      /* or into this */
     struct strbuf ceiling;                /* GIT_CEILING, if the jobs need it */
     const char *search;                   /* the jobs' PATH */
 };
@@ -73,6 +76,8 @@ struct hello workplace_probe(struct workplace *place, const struct record *probe
 void workplace_take_proofs(const struct record *record, struct hello *hello);
 /* Acts on |setup|, which the caller has filled. */
 void workplace_prepare(struct workplace *place);
+/* Mounts the user's software, if this host needs it. The |gateway| is on her computer. */
+void workplace_borrow(struct workplace *place, int gateway);
 /* Takes a RECORD_MIRROR. */
 void workplace_take_folder(struct workplace *place, const struct record *record);
 /* Looks at the copy, for the program, and at the time left. If files have changed on their way and

@@ -8,6 +8,7 @@
 #include "run/files/loans.h"
 #include "run/files/folder_copy.h"
 #include "run/mirror/spares.h"
+#include "run/software/borrowed.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -115,6 +116,14 @@ static void visit_program(struct sweep *sweep, const char *path, const char *nam
 {
     if (is_hash(name, ""))
         take_copy(sweep, "program", path);
+    else
+        take_draft(sweep, path, name);
+}
+
+static void visit_software(struct sweep *sweep, const char *path, const char *name)
+{
+    if (is_hash(name, ""))
+        take_copy(sweep, "software", path);
     else
         take_draft(sweep, path, name);
 }
@@ -270,6 +279,7 @@ void leftovers_sweep(struct sweep *sweep)
     for (size_t next = 0; places_next(PLACE_COPIES, &next, &place);) {
         sweep_folder(sweep, &place, "programs", visit_program);
         sweep_folder(sweep, &place, FOLDER_CACHE, visit_folder);
+        sweep_folder(sweep, &place, SOFTWARE_CACHE, visit_software);
         sweep_folder(sweep, &place, "python", visit_python);
         if (sweep_folder(sweep, &place, "", visit_daemon) && place.is_temporary)
             sweep_prune(sweep, parent_of(place.path, path));

@@ -7,6 +7,7 @@
 #include "base/names.h"
 #include "durable/journal.h"
 #include "durable/locator.h"
+#include "run/plan/apart.h"
 
 #include <string.h>
 
@@ -124,7 +125,7 @@ int spec_read(const struct strbuf *body, struct spec *spec, struct strbuf *error
         journal_read_string(&in, plan->home_proof, sizeof(plan->home_proof));
     }
     if (rd_ok(&in) && error->length == 0)
-        plan_find_apart(plan);
+        apart_find(plan->options, plan->folders.text, &plan->basefiles, &plan->apart);
     if (!rd_ok(&in) || *strbuf_text(&plan->folders) != '/')
         text_fail(error, "the journal lacks its beginning; remove the run, and start it again");
     return text_status(error);

@@ -338,14 +338,58 @@ static int await_turn(const char *folder)
     return fd;
 }
 
+static int enter_or_explain(const struct private_mount *wish, struct strbuf *error)
+{
+    if (enter_namespaces(wish) == 0)
+        return 0;
+    explain_refusal(errno, error);
+    return -1;
+}
+
+int private_mount_enter(struct strbuf *error)
+{
+    return enter_or_explain(&(struct private_mount){}, error);
+}
+
+int private_mount_add(const struct private_mount *wish, struct strbuf *error)
+{
+    int status = 0;
+    for (const char *const *path = wish->paths; status == 0 && *path; path++)
+        status = mount_at(wish, *path, error);
+    return status;
+}
+
 int private_mount_make(const struct private_mount *wish, struct strbuf *error)
 {
     int turn = wish->joins ? await_turn(wish->folder) : -1;
-    int status = enter_namespaces(wish);
-    if (status < 0)
-        explain_refusal(errno, error);
-    for (const char *const *path = wish->paths; status == 0 && *path; path++)
-        status = mount_at(wish, *path, error);
+    const int status = enter_or_explain(wish, error) < 0 ? -1 : private_mount_add(wish, error);
     fd_close(&turn);
     return status;
+}
+
+/* ---- the mounts of another process ---- */
+
+static int join_namespace(pid_t pid, const char *name, int type)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    str_format(path, sizeof(path), "/proc/%ld/ns/%s", (long)pid, name);
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return -1;
+    str_format(path, sizeof(path), "/proc/self/ns/%s", name);
+    const int result = fstat(fd, &status) == 0 && leads_to(path, &status) ? 0 : setns(fd, type);
+    fd_close(&fd);
+    return result;
+}
+
+int private_mount_join(pid_t pid)
+{
+    return join_namespace(pid, "user", CLONE_NEWUSER) < 0 ? -1
+                                                          : join_namespace(pid, "mnt", CLONE_NEWNS);
+}
+
+void private_mount_reach(pid_t pid, const char *path, char *outside, size_t size_bytes)
+{
+    str_format(outside, size_bytes, "/proc/%ld/root%s", (long)pid, path);
 }

@@ -184,31 +184,32 @@ static bool note_needs(struct making *making, size_t offset, size_t bytes)
     return !odd;
 }
 
-/* Adds the console, unless a library of its line editor cannot be found from here. */
-static bool add_console(struct making *making)
+/* Adds the console and pvm-fs, unless one of their libraries cannot be found from here. */
+static bool add_optional_programs(struct making *making)
 {
     char path[PATH_MAX];
-    struct strbuf console = {0};
-    struct bundle alone = {0};
-    bool can_travel = read_member(making, BUNDLE_CONSOLE, &console, path) == 0 &&
-                      console.length > 0 &&
-                      !portable_add_needs(&alone, console.text, console.length);
-    ARRAY_EACH(need, alone.needs, alone.need_count)
-        can_travel &= library_path(need->name) != NULL;
-    strbuf_fini(&console);
-    return !can_travel || add_members(making, BUNDLE_CONSOLE, BUNDLE_CONSOLE + 1);
+    for (size_t i = BUNDLE_CONSOLE; i < BUNDLE_FIRST_MPI; i++) {
+        struct strbuf program = {0};
+        struct bundle alone = {0};
+        bool can_travel = read_member(making, i, &program, path) == 0 && program.length > 0 &&
+                          !portable_add_needs(&alone, program.text, program.length);
+        ARRAY_EACH(need, alone.needs, alone.need_count)
+            can_travel &= library_path(need->name) != NULL;
+        strbuf_fini(&program);
+        if (can_travel && !add_members(making, i, i + 1))
+            return false;
+    }
+    return true;
 }
 
-/* The other members need no library that daemon and console do not. */
+/* The other members need no library that the daemon and these programs do not. */
 static bool add_needs(struct making *making)
 {
     struct bundle *bundle = &making->bundle;
-    size_t console_offset = 0;
-    for (size_t i = 0; i < BUNDLE_CONSOLE; i++)
-        console_offset += bundle->member_bytes[i];
-    if (!note_needs(making, 0, bundle->member_bytes[0]) ||
-        !note_needs(making, console_offset, bundle->member_bytes[BUNDLE_CONSOLE]))
-        return false;
+    for (size_t i = 0, offset = 0; i < BUNDLE_FIRST_MPI; offset += bundle->member_bytes[i++]) {
+        if ((i == 0 || i >= BUNDLE_CONSOLE) && !note_needs(making, offset, bundle->member_bytes[i]))
+            return false;
+    }
     for (struct bundle_need *need = bundle->needs; need < bundle->needs + bundle->need_count;
          need++) {
         const size_t offset = making->content->length;
@@ -244,7 +245,7 @@ static bool add_own(struct making *making)
         strbuf_addf(making->problem, "the daemon of this system cannot take its libraries along");
         return false;
     }
-    return add_console(making) && add_members(making, BUNDLE_FIRST_MPI, BUNDLE_MEMBERS) &&
+    return add_optional_programs(making) && add_members(making, BUNDLE_FIRST_MPI, BUNDLE_MEMBERS) &&
            add_needs(making) && rewrite_parts(making);
 }
 

@@ -270,6 +270,7 @@ static void write_arguments(const struct daemon *daemon, const struct host_start
         add_option(arguments, CONFIG_PYTHON, spec->python);
     add_option(arguments, CONFIG_LOAD, spec->load);
     add_option(arguments, CONFIG_MEMFREE, spec->memfree);
+    add_option(arguments, CONFIG_SOFTWARE, host_spec_software(spec));
     if (spec->nodes) {
         strbuf_addf(text, " --slurm %s -policy parts", spec->nodes);
         add_option(arguments, "-s:SALLOC_PARTITION=", spec->partition);
@@ -301,6 +302,8 @@ static void write_token_options(const struct daemon *daemon, const struct host_s
         strbuf_addf(options, CONFIG_LOAD "%s\n", start->spec->load);
     if (start->spec->memfree)
         strbuf_addf(options, CONFIG_MEMFREE "%s\n", start->spec->memfree);
+    if (host_spec_software(start->spec))
+        strbuf_addf(options, CONFIG_SOFTWARE "%s\n", host_spec_software(start->spec));
     if (config->seal_name)
         strbuf_addf(options, "-e%s\n", config->seal_name);
     if (config->ports_text)

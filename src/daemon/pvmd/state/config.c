@@ -99,7 +99,8 @@ static void take_inherited(struct config *config, const char *word)
         setenv("PVM_COPY", "0", 1);
     } else if (str_equal(word, CONFIG_NO_CARRY)) {
         setenv("PVM_CARRY", "0", 1);
-    } else if (str_has_prefix(word, "-s:SALLOC_") || str_has_prefix(word, "-s:PVM_SALLOC=")) {
+    } else if (str_has_prefix(word, "-s:SALLOC_") || str_has_prefix(word, "-s:PVM_SALLOC=") ||
+               str_has_prefix(word, CONFIG_SOFTWARE)) {
         putenv((char *)word + strlen("-s:"));
     } else if (str_equal(word, CONFIG_ALLOW_ROOT)) {
         setenv("PVM_ALLOW_ROOT", "1", 1);

@@ -30,6 +30,7 @@ enum {
 #define CONFIG_ALLOW_ROOT "-s:root=1" /* as PVM_ALLOW_ROOT=1 */
 #define CONFIG_TWINS "-s:twins="     /* and names of hosts between blanks: core/add/identify.h */
 #define CONFIG_LOGIN "-s:login="     /* and the record of this login, likewise */
+#define CONFIG_SOFTWARE "-s:PVM_HOST_SOFTWARE=" /* and the value of software= */
 #define CONFIG_SETUP "-U"            /* and the commands of setup= */
 #define CONFIG_PYTHON "-Y"           /* and the command of python= */
 #define CONFIG_LOAD "-L"             /* and the value of load= */

@@ -3,7 +3,9 @@
 #include "pvmd/state/daemon.h"
 
 #include "base/mem.h"
+#include "base/names.h"
 #include "base/program.h"
+#include "base/software.h"
 #include "base/str.h"
 #include "os/clock.h"
 #include "system/clock.h"
@@ -46,7 +48,7 @@ struct daemon_search daemon_search(const struct daemon *daemon, const char *file
             strbuf_addf(&extended, "%s:%s", folders, path);
         return (struct daemon_search){caller->command, strbuf_text(&extended)};
     }
-    if (!file || !str_equal(file, "pvm-run") || !strchr(self, '/'))
+    if (!file || !is_one_of(file, NAMES("pvm-run", FS_PROGRAM)) || !strchr(self, '/'))
         return (struct daemon_search){file, folders};
     strbuf_addf(&extended, "%s:%.*s", folders, (int)(strrchr(self, '/') - self), self);
     return (struct daemon_search){file, strbuf_text(&extended)};

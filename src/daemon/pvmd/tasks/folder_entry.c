@@ -7,6 +7,7 @@
 #include "base/folder_service.h"
 #include "pvmd/hosts/bundle_cache.h"
 #include "pvmd/nodes/pool.h"
+#include "pvmd/tasks/users_software.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -64,6 +65,12 @@ static int pass_as_argument(struct arena *arena, struct child_request *request)
     return 0;
 }
 
+static bool find_in_software(const struct child_request *request, char *path, size_t size_bytes)
+{
+    return users_software_find(environment_value(request->environment, FOLDER_VARIABLE "="),
+                               request->file, path, size_bytes);
+}
+
 int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
                          struct child_request *request)
 {
@@ -77,6 +84,8 @@ int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
     if (!request->environment || !request->debugger)
         return -1;
     const bool is_far = child->compute_node && pool_is_far(daemon);
+    if (!child->compute_node)
+        request->find_elsewhere = find_in_software;
     if (is_far && folder_address_rest(address, request->file) &&
         pass_as_argument(arena, request) < 0)
         return -1;

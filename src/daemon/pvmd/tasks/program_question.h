@@ -20,6 +20,7 @@ struct program_question {
     const char *owner_folder;  /* from which tasks of `pvm PROGRAM` read relative paths */
     const char *caller_folder, *caller_copy, *root; /* the variables of base/program.h */
     const char *script;
+    const char *address; /* the tasks' FOLDER_VARIABLE */
     struct program_view view;
     const char *kind;
     enum program_copy copy; /* as the spawner wants it */

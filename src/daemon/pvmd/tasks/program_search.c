@@ -14,6 +14,7 @@
 #include "pvmd/tasks/program_cache.h"
 #include "pvmd/tasks/program_fit.h"
 #include "pvmd/tasks/program_lend.h"
+#include "pvmd/tasks/users_software.h"
 #include "system/load_hook.h"
 #include "system/file.h"
 #include "wire/status.h"
@@ -543,7 +544,11 @@ void program_search_provide(const struct program_question *question, struct prog
             answer->status = PROGRAM_MUST_BE_FETCHED;
         return;
     }
-    if (other_build_is_needed(question, &program))
+    if (!question->query.is_for_task && !question->query.is_for_nodes &&
+        users_software_find(question->address, program.files[0].name, result.path,
+                            sizeof(result.path)))
+        program_answer_with(answer, result.path, "", NULL);
+    else if (other_build_is_needed(question, &program))
         provide_foreign(question, &program, answer);
     else
         provide_described(question, &program, answer);

@@ -318,6 +318,7 @@ static void fill_question(struct job *job, const struct program_query *query)
         .caller_copy = keep_if_given(job, caller->copy),
         .root = keep_if_given(job, caller->root),
         .script = keep_if_given(job, caller->script),
+        .address = keep_text(job, environment_value(given, FOLDER_VARIABLE "=")),
         .kind = own_kind(),
         .copy = choose_copy(query),
         .is_direct = is_direct(query),

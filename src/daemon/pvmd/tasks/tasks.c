@@ -30,6 +30,7 @@
 #include "pvmd/tasks/own_library.h"
 #include "pvmd/tasks/owned.h"
 #include "pvmd/tasks/rank_libraries.h"
+#include "pvmd/tasks/users_software.h"
 #include "settings/settings.h"
 #include "wire/status.h"
 
@@ -265,6 +266,7 @@ int tasks_start(struct daemon *daemon)
         return -1;
     find_default_root(daemon->own_path);
     rank_libraries_locate(daemon->own_path);
+    users_software_locate(daemon->own_path);
     own_library_locate(daemon->own_path, daemon->dir);
     apply_settings(daemon, NULL, NULL, NULL);
     return 0;

@@ -3,6 +3,7 @@
 #include "console/launch/folder_copies.h"
 
 #include "base/checkpoint.h"
+#include "base/command_words.h"
 #include "base/each.h"
 #include "base/hash.h"
 #include "base/program.h"
@@ -182,6 +183,19 @@ static void add_command(const struct launch_part *part, struct strbuf *words)
         words_add(words, *word);
 }
 
+/* The first word is replaced by the path that was found for it. */
+static void add_runs(const struct launch_part *part, struct strbuf *words)
+{
+    struct command_reader reader = {};
+    command_read(&reader, part->program);
+    text_addf(words, "--runs%c%s%c", 0, part->program, 0);
+    for (char **word = part->argv; *word; word++) {
+        const enum word_role role = command_read(&reader, *word);
+        if (role == WORD_RUNNER || role == WORD_PROGRAM || role == WORD_SCRIPT)
+            text_addf(words, "--runs%c%s%c", 0, *word, 0);
+    }
+}
+
 static bool start_service(const struct launch *launch, struct strbuf *answer)
 {
     struct strbuf options = {0};
@@ -203,6 +217,10 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--warned");
     if (launch->hosts.users_host)
         words_add(&options, "--detached");
+    else
+        text_addf(&options, "--software%c%s%c", 0, launch->software ? launch->software : "", 0);
+    ARRAY_EACH(part, launch->parts, launch->part_count)
+        add_runs(part, &options);
     if (launch->saver) {
         words_add(&options, "--checkpoints");
         words_add(&options, "--leave-out");

@@ -9,6 +9,7 @@
 #include "base/names.h"
 #include "base/owner.h"
 #include "base/program.h"
+#include "base/software.h"
 #include "console/launch/allocations.h"
 #include "console/launch/catch.h"
 #include "console/commands/cmds.h"
@@ -196,6 +197,10 @@ bool launch_prepare(struct launch *launch)
         out_explain("this command needs the library of this PVM; see `ldd` and LD_LIBRARY_PATH");
     else if (!open_input(launch))
         out_explain("--input \"%s\": %s; check the path", launch->input_path, strerror(errno));
+    else if (launch->software && software_read_choice(launch->software) == SOFTWARE_AUTOMATIC)
+        out_explain("--software takes mine or host, not \"%s\"", launch->software);
+    else if (launch->detaches && software_read_choice(launch->software) == SOFTWARE_MINE)
+        out_explain(SOFTWARE_DETACHED_REFUSAL);
     else if (launch->name && !launch->detaches)
         out_explain("only a detached program has a name; add --detach, or leave out --name");
     else if ((launch->check_commits || launch->check_ignored.length > 0) && !launch->checks_restart)

@@ -83,6 +83,7 @@ struct launch {
     bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */
+    const char *software;    /* --software; NULL = not given */
     struct strbuf folders;   /* then the table in the record of the owner */
     struct strbuf input;     /* read from standard input; under --restart all so far */
     int rerun_count;

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #define HASH "0123456789abcdef"
-#define REST " 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0" /* the sizes from the console on */
+#define REST " 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0" /* the sizes from the console on */
 
 static void test_index(void)
 {

@@ -7,7 +7,7 @@
 #include "tap.h"
 
 #define HASH "0123456789abcdef"
-#define REST " 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0" /* the sizes from the console on */
+#define REST " 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0 0" /* the sizes from the console on */
 
 static const struct bundles two = {
     .items = {{.processor = "x86_64", .member_bytes = {5000000}},

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* pvm-fs, which shows files of another computer through FUSE. Only PVM itself starts it, in one of
+ * the roles of the table below. README.md draws the processes. */
+#include "base/each.h"
+#include "base/software.h"
+#include "fs/software/agent.h"
+#include "fs/software/server.h"
+#include "run/software/borrowed.h"
+
+#include <stdio.h>
+
+static const struct role {
+    const char *option;
+    int count; /* of the further arguments, which |main| gets */
+    int (*main)(char **words);
+} roles[] = {
+    {SOFTWARE_TRIAL_OPTION, 1, software_trial_main},
+    {SOFTWARE_AGENT_OPTION, 1, software_agent_main},
+    {SOFTWARE_SERVER_OPTION, 1, software_server_main},
+};
+
+int main(int argc, char **argv)
+{
+    ARRAY_EACH(role, roles, ARRAY_LEN(roles)) {
+        if (argc == 2 + role->count && str_equal(argv[1], role->option))
+            return role->main(argv + 2);
+    }
+    fputs(FS_PROGRAM ": only PVM starts this program; see pvm-files(7)\n", stderr);
+    return EXIT_TROUBLE;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Her /etc, as far as her software needs it. A host keeps its own /etc, and sees hers only behind
+ * the links that lead there from her /usr. No I/O. */
+#ifndef FS_SOFTWARE_SETTINGS_H
+#define FS_SOFTWARE_SETTINGS_H
+
+#include "run/util/file.h"
+
+#define SETTINGS_ROOT "/etc"
+#define SETTINGS_LOADER_CACHE SETTINGS_ROOT "/ld.so.cache" /* a host mounts this one */
+
+/* True for a path in /etc, unless it describes the machine, its network or its accounts. */
+bool settings_are_of_software(const char *path);
+/* Returns the target that a host shows for her link at |path|. Her files are mounted at |top|. */
+const char *settings_lead_link(const char *top, const char *path, const char *target,
+                               char led[PATH_BYTES]);
+
+#endif

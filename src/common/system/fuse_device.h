@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Mounts a file system that a process serves, fuse(4). posix/ refuses. */
+#ifndef SYSTEM_FUSE_DEVICE_H
+#define SYSTEM_FUSE_DEVICE_H
+
+#include "base/str.h"
+
+#include <sys/types.h>
+
+enum fuse_device_flags { FUSE_DEVICE_READ_ONLY = 1, FUSE_DEVICE_CHECKS_MODES = 2 };
+
+/* Mounts at the directory |path|, after private_mount_enter() of system/private_mount.h. Returns
+ * the descriptor that gets the requests, or -1 with cause and remedy in |error|. */
+int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error);
+/* True if the thread of a request has been killed. It cannot die until it has an answer. */
+bool fuse_device_caller_is_killed(pid_t thread);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* POSIX has no mounts. */
+#include "system/fuse_device.h"
+
+int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
+{
+    strbuf_addf(error, "only PVM's build for Linux can use FUSE; use a host with that");
+    return -1;
+}
+
+bool fuse_device_caller_is_killed(pid_t thread)
+{
+    return false;
+}
