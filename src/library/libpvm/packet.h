@@ -36,8 +36,8 @@ struct pvmi_packet_wait {
 };
 
 struct pvmi_packet_receiver {
-    int tid;
     unsigned counter; /* its index in |bytes_to_ranks| of wire/sent.h */
+    int tid;
 };
 
 /* |tag| is not negative. Returns 0 or an error. */

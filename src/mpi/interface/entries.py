@@ -156,8 +156,10 @@ class Entry:
             return [self.refusal()]
         name = f'"MPI_{call.name}"'
         is_locked = "unlocked" not in call.properties
+        # If entry_lock() shared its literal with entry_fail(), GCC would keep that in a register.
+        locking = [f"static const char call_[] = {name};", "entry_lock(call_);"]
         return [
-            *([f"entry_lock({name});"] if is_locked else []),
+            *(locking if is_locked else []),
             f"int error = {'MPI_SUCCESS' if 'anytime' in call.properties else 'entry_check()'};",
             *self.locals,
             *(f"if (!error) {{ {step} }}" for step in self.checks + self.arrays),

@@ -70,11 +70,17 @@ static COLD _Noreturn void fail(int error)
     world_fail("this rank has lost its connection to PVM (error %d)", error);
 }
 
+static struct pvmi_packet_receiver receiver_of(int process)
+{
+    const struct process *other = process_at(process);
+    return (struct pvmi_packet_receiver){.counter = other->counter, .tid = other->name.tid};
+}
+
 void port_send_marked(int process, enum port_channel channel, int tag, uint32_t mark,
                       const void *bytes, size_t length)
 {
-    const int status = PACKET_CALL(send)(process_at(process)->receiver, (int)channel, tag, mark,
-                                         bytes, length);
+    const int status = PACKET_CALL(send)(receiver_of(process), (int)channel, tag, mark, bytes,
+                                         length);
     if (status < 0)
         fail(status);
 }
@@ -92,7 +98,7 @@ void port_send(int process, enum port_channel channel, const void *head, size_t 
 
 void port_count_copied(int process, size_t bytes)
 {
-    pvmi_packet_count(process_at(process)->receiver, bytes);
+    pvmi_packet_count(receiver_of(process), bytes);
 }
 
 /* A stranger's packet was meant for an earlier process with this one's tid. */

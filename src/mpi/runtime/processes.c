@@ -43,9 +43,9 @@ static int append(const struct process_name *name)
     if (get_number(&lowest_by_computer, name->computer) == PROCESS_UNKNOWN)
         put_number(&lowest_by_computer, name->computer, count);
     const int counter = count < world.size ? sent_rank_counter(count, world.size) : SENT_RANKS;
-    processes[count] = (struct process){.name = *name,
-                                        .computer = get_number(&lowest_by_computer, name->computer),
-                                        .receiver = {name->tid, (unsigned)counter}};
+    processes[count] = (struct process){.computer = get_number(&lowest_by_computer, name->computer),
+                                        .counter = (unsigned)counter,
+                                        .name = *name};
     return count++;
 }
 

@@ -7,7 +7,6 @@
 #ifndef RUNTIME_PROCESSES_H
 #define RUNTIME_PROCESSES_H
 
-#include "libpvm/packet.h"
 #include "runtime/launcher.h"
 
 #include <stdatomic.h>
@@ -15,9 +14,9 @@
 constexpr int PROCESS_UNKNOWN = -1;
 
 struct process {
+    int computer;     /* the lowest number on the same host or compute node */
+    unsigned counter; /* of the bytes for it (wire/sent.h); a send loads it together with the tid */
     struct process_name name;
-    int computer; /* the lowest number on the same host or compute node */
-    struct pvmi_packet_receiver receiver;
 };
 
 extern struct process *_Atomic processes;

@@ -4,12 +4,14 @@ import json
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
 
 import pvmtest
-from webbed import ESCAPE
+from computers import write
+from webbed import ENTER, ESCAPE
 
 pytestmark = [pytest.mark.seconds(40)]
 
@@ -126,6 +128,41 @@ def test_an_abort_names_its_rank_code_and_output(web, page, mpirun):
     page.click("dismiss")
     web.until(lambda now: not now["problems"], "the dismissal")
     page.see("#earlier", "MPI_Abort")
+
+
+def test_an_abort_behind_a_script_has_the_output_from_before_pvmweb(web, mpirun):
+    write(web.tmp / "job", """#!/bin/sh
+        echo rank $OMPI_COMM_WORLD_RANK; : >begun; ./solve quiet; true""")
+    run = mpirun("-n 3 ./job")
+    pvmtest.wait_until((web.tmp / "begun").exists, "the ranks")
+    web.serve()
+    web.run_until("job", bool, "the run")
+    (web.tmp / "stop").touch()
+    assert run.wait(pvmtest.STEP_LIMIT_S) == 4
+    problem, = web.until(lambda now: now["problems"], "the failure")
+    assert re.search('code 4.*"rank 2"', problem["text"], re.S)
+
+
+@pytest.mark.parametrize("host_count", [1, pytest.param(2, marks=pytest.mark.full)])
+def test_busy_ranks_get_right_arrows_and_their_run_is_cancelled(web, page, mpirun, host_count):
+    if host_count > 1:
+        web.add("local")
+    page.open(web)
+    run = mpirun(f"-H {','.join(web.host_names())} -n 2 ./solve ring 8 busy")
+    page.see("#runs", "rank 1")
+    page.click("Time")
+    page.see("#time-note", r"[1-9][\d,]* messages")
+    page.click("Machine")
+    page.click("cancel run")
+    page.press(ENTER + ESCAPE)
+    assert run.wait(pvmtest.STEP_LIMIT_S) == -signal.SIGTERM
+    page.see("#earlier", "stopped")
+    page.see("h1", "0 tasks · all well")
+    events = web.json("/run.json")["traceEvents"]
+    sent, got = ({e["id"]: e for e in events if e["ph"] == phase} for phase in "sf")
+    assert sent.keys() & got.keys()
+    if host_count == 1:  # the clocks of two hosts are only nearly equal
+        assert all(sent[key]["ts"] <= got[key]["ts"] for key in sent.keys() & got.keys())
 
 
 def test_a_run_is_found_by_a_later_pvmweb_with_its_spawn_and_is_lost_if_killed(web, mpirun):

@@ -9,14 +9,21 @@
 static int rank, size;
 static char bytes[100000];
 
+static void await_stop(void)
+{
+    while (access("stop", F_OK) != 0)
+        usleep(50000);
+}
+
 /* Until the file `stop` exists, a message of |length| bytes passes round the ranks. */
-static void ring(int length)
+static void ring(int length, unsigned pause_us)
 {
     const int next = (rank + 1) % size, previous = (rank + size - 1) % size;
     for (int stops = 0; !stops;) {
         if (rank > 0)
             MPI_Recv(bytes, length, MPI_BYTE, previous, 7, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
-        usleep(25000);
+        if (pause_us > 0)
+            usleep(pause_us);
         MPI_Send(bytes, length, MPI_BYTE, next, 7, MPI_COMM_WORLD);
         if (rank == 0) {
             MPI_Recv(bytes, length, MPI_BYTE, previous, 7, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
@@ -57,7 +64,7 @@ int main(int argc, char **argv)
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     MPI_Comm_size(MPI_COMM_WORLD, &size);
     if (strcmp(argv[1], "ring") == 0) {
-        ring((int)strtol(argv[2], nullptr, 10));
+        ring((int)strtol(argv[2], nullptr, 10), argc > 3 ? 0 : 25000);
     } else if (strcmp(argv[1], "burst") == 0) {
         burst();
     } else if (strcmp(argv[1], "spawn") == 0) {
@@ -65,13 +72,15 @@ int main(int argc, char **argv)
     } else if (strcmp(argv[1], "deadlock") == 0 && rank < 2) {
         MPI_Recv(bytes, 1, MPI_BYTE, 1 - rank, 5 + rank, MPI_COMM_WORLD, MPI_STATUS_IGNORE);
     } else if (strcmp(argv[1], "deadlock") == 0) {
-        while (access("stop", F_OK) != 0) /* the launcher ends nothing while a rank computes */
-            usleep(50000);
+        await_stop(); /* the launcher ends nothing while a rank computes */
     } else if (strcmp(argv[1], "abort") == 0 && rank == 2) {
         for (int step = 0; step < 1000; step++)
             printf("step %d\n", step);
         puts("matrix is singular");
         MPI_Abort(MPI_COMM_WORLD, 3);
+    } else if (strcmp(argv[1], "quiet") == 0 && rank == 2) {
+        await_stop();
+        MPI_Abort(MPI_COMM_WORLD, 4);
     }
     MPI_Finalize();
     return 0;

@@ -73,8 +73,21 @@ static void test_long(const char *folder, bool has_file)
        "a long line is whole");
 }
 
+static void test_last_lines(void)
+{
+    struct strbuf kept = {0};
+    lines_keep_last(&kept, "one\nt\0o\n", 8, 10);
+    SAME_TEXT(kept.text, "one\nt\032o\n", "a NUL does not end the last lines");
+    lines_keep_last(&kept, "three\n", 6, 10);
+    SAME_TEXT(kept.text, "t\032o\nthree\n", "whole lines are dropped");
+    lines_keep_last(&kept, "a very long line\n", 17, 10);
+    SAME_TEXT(kept.text, "long line\n", "of a line beyond the limit the end stays");
+    strbuf_fini(&kept);
+}
+
 int main(void)
 {
+    test_last_lines();
     test_order();
     test_prompt(false, "n? 5\nother\nend");
     test_prompt(true, "n? other\nend5\n");
