@@ -3,9 +3,9 @@
  *
  * The console is the owner of the tasks (base/owner.h). Reading order: launch.c runs them, start.c
  * spawns them, inherit.c describes their process, follow.c waits, owned.c keeps track of them,
- * lines.c orders their output, verdict.c counts their failures and recoveries, stuck.c finds out
- * whether they wait for ever. console/checkpoint/saver.h stores their team's state.
- * mpirun.h is a second front end. */
+ * console/tasks/lines.c orders their output, verdict.c counts their failures and recoveries,
+ * stuck.c finds out whether they wait for ever. console/checkpoint/saver.h stores their team's
+ * state. mpirun.h is a second front end. */
 #ifndef CONSOLE_LAUNCH_LAUNCH_H
 #define CONSOLE_LAUNCH_LAUNCH_H
 

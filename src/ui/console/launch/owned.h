@@ -10,8 +10,8 @@
 #include "base/map.h"
 #include "base/owner.h"
 #include "console/launch/launch.h"
-#include "console/launch/lines.h"
 #include "console/launch/verdict.h"
+#include "console/tasks/lines.h"
 
 enum { OWNED_STREAMS = 2, OWNED_NAME_BYTES = VERDICT_NAME_BYTES };
 

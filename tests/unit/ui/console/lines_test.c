@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The output of several tasks in one stream: no byte is added or lost, and no line is split. */
-#include "console/launch/lines.h"
+#include "console/tasks/lines.h"
 
 #include "tap.h"
 

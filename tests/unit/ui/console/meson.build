@@ -1,7 +1,7 @@
 # One program per file of src/ui/console that needs no virtual machine.
 console_src = meson.project_source_root() / 'src/ui/console'
 foreach unit, extra : {'common/line': [], 'common/alias': ['common/line.c'], 'common/job': [],
-                       'common/reader': [], 'launch/lines': [],
+                       'common/reader': [], 'tasks/lines': [],
                        'tasks/linked': [], 'launch/verdict': ['common/job.c'],
                        'tasks/spawnopts': ['common/line.c'], 'checkpoint/format': []}
   name = fs.name(unit)

@@ -4,8 +4,8 @@
  * The unfinished line of each task is held until its end comes. The caller may have one shown
  * earlier, such as a prompt; the lines of the others then wait for its end. Bytes beyond
  * LINES_MEMORY_BYTES go to a temporary file. */
-#ifndef CONSOLE_LAUNCH_LINES_H
-#define CONSOLE_LAUNCH_LINES_H
+#ifndef CONSOLE_TASKS_LINES_H
+#define CONSOLE_TASKS_LINES_H
 
 #include "base/str.h"
 

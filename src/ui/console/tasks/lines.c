@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Holds unfinished lines, and writes whole ones. */
-#include "console/launch/lines.h"
+#include "console/tasks/lines.h"
 
 #include "run/util/file.h"
 #include "run/util/text.h"
