@@ -3,17 +3,26 @@
  * the roles of the table below. README.md draws the processes. */
 #include "base/each.h"
 #include "base/software.h"
+#include "base/version.h"
 #include "fs/software/agent.h"
 #include "fs/software/server.h"
 #include "run/software/borrowed.h"
 
 #include <stdio.h>
 
+/* A new host tries its copy of this program so: deploy/scripts.sh. */
+static int print_version(char **words)
+{
+    puts(FS_PROGRAM " " PVM_VERSION_WORDS);
+    return 0;
+}
+
 static const struct role {
     const char *option;
     int count; /* of the further arguments, which |main| gets */
     int (*main)(char **words);
 } roles[] = {
+    {"--version", 0, print_version},
     {SOFTWARE_TRIAL_OPTION, 1, software_trial_main},
     {SOFTWARE_AGENT_OPTION, 1, software_agent_main},
     {SOFTWARE_SERVER_OPTION, 1, software_server_main},

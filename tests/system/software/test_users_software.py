@@ -8,6 +8,7 @@ import sys
 import pytest
 
 import pvmtest
+import systems
 from computers import write
 
 LICENCES = "/usr/share/common-licenses"
@@ -298,3 +299,37 @@ def test_a_process_that_waits_for_a_silent_server_can_be_killed(vm, north):
     os.kill(server, signal.SIGCONT)
     vm.end(child)
     assert status.read_text() == "137\n"
+
+
+# ---- other systems ----
+
+@pytest.mark.parametrize("is_older", [False, True], ids=["same", "older"])
+def test_a_host_without_pvm_and_libfuse_runs_her_ranks(vm, north, is_older):
+    """The daemon brings pvm-fs, and ranks load her PVM's libraries."""
+    if is_older:
+        systems.older_libc(north)
+    systems.without_library(north, vm.build.bin / "pvm-fs", next(
+        name for name in systems.libraries_of(vm.build.bin / "pvm-fs") if "fuse" in name))
+    north.as_root(f"mount -t tmpfs none {vm.build.bin.parent}")
+    hide_tac(north)
+    vm.write("job", "#!/bin/sh\necho $LD_LIBRARY_PATH | cut -d: -f1\n")
+    vm.sh(f"{RANKS} tac {LICENCES}/BSD", licence_backwards(), err="")
+    vm.sh(f"{RANKS} --software mine ./job", f"{vm.build.bin.parent}/lib/pvm3/mpi\n")
+
+
+def test_an_account_from_a_directory_service_keeps_its_name(vm, north):
+    """Here a preloaded library stands for the service."""
+    vm.write("service.c", """
+        #include <pwd.h>
+        struct passwd *getpwuid(uid_t uid)
+        {
+            static struct passwd ann = {"ann", "x", 0, 0, "", "/", "/bin/sh"};
+            ann.pw_uid = uid;
+            return &ann;
+        }
+    """)
+    library = north.home / "service.so"
+    vm.sh(f"cc -shared -fPIC service.c -o {library}")
+    north.as_root(f"mount --bind {north.write('passwd', 'nobody:x:65534:1::/:/bin/sh')} /etc/passwd")
+    north.at_login(f"export LD_PRELOAD={library}")
+    vm.sh(f"{RUN} --software mine --once env -u LD_PRELOAD id -un", "ann\n")
