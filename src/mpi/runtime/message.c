@@ -14,29 +14,34 @@
 
 #include <unistd.h>
 
+/* The first three have an envelope. The others are the whole tag. */
 enum packet_kind {
     PACKET_EAGER,
     PACKET_OFFER,
+    PACKET_SYNCHRONOUS, /* an offer that is the address of its send, and then all its bytes */
     PACKET_GRANT,
     PACKET_DATA,   /* the next bytes of the oldest grant */
     PACKET_CREDIT, /* its mark is the amount */
-    PACKET_RECALL, /* has the address of an offered send that is to be cancelled */
     PACKET_REPLY,  /* of a service thread; an empty one only ends a wait */
-    PACKET_ORDER   /* runtime/order.h */
+    PACKET_RARE,   /* the rest pass as this kind, with higher tags */
+    PACKET_ORDER = PACKET_RARE,                /* runtime/order.h */
+    PACKET_GREETING = PACKET_RARE + LABEL_KINDS,
+    PACKET_RECALL = PACKET_GREETING + LABEL_KINDS /* has the address of a send to be cancelled */
 };
 
-/* All kinds are taken, so a greeting passes as a reply with another tag. */
-static_assert(PORT_GREETING == LABEL_KINDS + PACKET_REPLY);
+static_assert((int)PACKET_RARE < LABEL_KINDS && (int)PACKET_GREETING == PORT_GREETING);
 
 enum {
     DATA_BYTES = 256 * 1024,
     GRANT_BYTES = 8 * DATA_BYTES,
     WINDOW_BYTES = 4 * GRANT_BYTES,    /* granted to one sender, and not yet received */
     CREDIT_RETURN_BYTES = 1024 * 1024, /* credit returns in such amounts */
-    CREDIT_BYTES_MIN = 128             /* even an empty message takes memory */
+    CREDIT_BYTES_MIN = 128,            /* even an empty message takes memory */
+    NEAR_SYNCHRONOUS_BYTES = 8 * 1024  /* for more, a single copy is faster */
 };
 
-enum grant_end { GRANT_CONTINUES, GRANT_IS_LAST, GRANT_CANCELS };
+/* It is a mark, so the most urgent one is 0 (runtime/label.h). */
+enum grant_end { GRANT_IS_LAST, GRANT_CONTINUES, GRANT_CANCELS };
 
 struct grant {
     struct transfer *sender;
@@ -109,7 +114,7 @@ int messages_meet(const struct process_name *name)
 
 void messages_greet(int process)
 {
-    port_send_marked(process, PORT_MESSAGES, PORT_GREETING, 0, &process_at(world.rank)->name,
+    port_send_marked(process, PORT_MESSAGES, PACKET_GREETING, 0, &process_at(world.rank)->name,
                      sizeof(struct process_name));
 }
 
@@ -333,15 +338,16 @@ static struct transfer *take_posted(const struct envelope *envelope)
     return receive;
 }
 
-/* Returns the place for the |bytes| of an eager message. */
+/* Returns the place for the bytes of an eager message. */
 static void *keep_unexpected(const struct envelope *envelope, const struct offer *offer,
-                             size_t bytes)
+                             bool is_eager)
 {
-    struct message *message = world_alloc(sizeof(*message) + bytes);
+    struct message *message = world_alloc(sizeof(*message) + (is_eager ? offer->length : 0));
     object_init(&message->object, OBJECT_MESSAGE);
     message->comm = NULL;
     message->entry.envelope = *envelope;
     message->offer = *offer;
+    message->is_eager = is_eager;
     match_add(&unexpected, &message->entry);
     return message + 1;
 }
@@ -359,16 +365,27 @@ static void finish_eager(struct transfer *receive, size_t length)
     finish(receive);
 }
 
-static void take_eager(const struct envelope *envelope, struct packet *packet)
+/* |sender| is NULL unless the message is synchronous. */
+static void confirm(int process, struct transfer *sender)
+{
+    if (!sender)
+        return;
+    settled--;
+    send_grant(process, GRANT_IS_LAST, (struct grant){.sender = sender});
+}
+
+static void take_eager(const struct envelope *envelope, struct transfer *sender,
+                       struct packet *packet)
 {
     const size_t length = packet->left;
     struct transfer *receive = take_posted(envelope);
     if (receive) {
+        confirm(envelope->process, sender);
         unpack_packet(receive, 0, packet);
         finish_eager(receive, length);
     } else {
-        port_read(packet, keep_unexpected(envelope, &(struct offer){.length = length}, length),
-                  length);
+        const struct offer offer = {.sender = sender, .length = length};
+        port_read(packet, keep_unexpected(envelope, &offer, true), length);
     }
 }
 
@@ -398,8 +415,7 @@ static NOINLINE void take_own_eager(const struct transfer *send)
                       MIN_OF(send->bytes, receive->bytes));
         finish_eager(receive, send->bytes);
     } else {
-        void *bytes = keep_unexpected(envelope, &(struct offer){.length = send->bytes},
-                                      send->bytes);
+        void *bytes = keep_unexpected(envelope, &(struct offer){.length = send->bytes}, true);
         datatype_pack(send->type, send->items, 0, bytes, send->bytes);
     }
 }
@@ -410,7 +426,7 @@ static void take_offer(const struct envelope *envelope, const struct offer *offe
     if (receive)
         accept_offer(receive, offer);
     else
-        keep_unexpected(envelope, offer, 0);
+        keep_unexpected(envelope, offer, false);
 }
 
 struct message *message_probe(const struct envelope *envelope)
@@ -433,9 +449,10 @@ NOINLINE void message_receive_claimed(struct transfer *receive, struct message *
 {
     const size_t length = message->offer.length;
     receive->entry.envelope = message->entry.envelope;
-    if (message->offer.sender) {
+    if (!message->is_eager) {
         accept_offer(receive, &message->offer);
     } else {
+        confirm(message->entry.envelope.process, message->offer.sender);
         datatype_unpack(receive->type, receive->items, 0, message + 1,
                         MIN_OF(length, receive->bytes));
         finish_eager(receive, length);
@@ -458,19 +475,33 @@ void message_receive(struct transfer *receive)
 /* ---- sending ---- */
 
 /* The credit that is on its way back counts too, so that a sender really gets as far ahead. */
-bool message_try_send(const struct transfer *send)
+static bool spend_credit(const struct transfer *send)
 {
-    const struct envelope *envelope = &send->entry.envelope;
-    struct peer *peer = peers[envelope->process];
+    struct peer *peer = peers[send->entry.envelope.process];
     if (send->bytes > MESSAGE_EAGER_BYTES ||
         peer->spent >= MESSAGE_CREDIT_BYTES + CREDIT_RETURN_BYTES)
         return false;
     peer->spent += price_of(send->bytes);
+    return true;
+}
+
+bool message_try_send(const struct transfer *send)
+{
+    const struct envelope *envelope = &send->entry.envelope;
+    if (!spend_credit(send))
+        return false;
     if (envelope->process == world.rank)
         take_own_eager(send);
     else
         send_enveloped(envelope, PACKET_EAGER, stream_at(send, 0, send->bytes), send->bytes);
     return true;
+}
+
+static void count_offer(int process)
+{
+    settled++;
+    if (process >= world.size)
+        offers_abroad++;
 }
 
 NOINLINE void message_offer(struct transfer *send)
@@ -483,13 +514,26 @@ NOINLINE void message_offer(struct transfer *send)
     }
     offer.sender = send;
     offer.length = send->bytes;
-    settled++;
-    if (envelope->process >= world.size)
-        offers_abroad++;
+    count_offer(envelope->process);
     if (envelope->process == world.rank)
         take_offer(envelope, &offer);
     else
         send_enveloped(envelope, PACKET_OFFER, &offer, sizeof(offer));
+}
+
+void message_send_synchronous(struct transfer *send)
+{
+    const struct envelope *envelope = &send->entry.envelope;
+    const bool is_short = send->bytes <= NEAR_SYNCHRONOUS_BYTES || port_is_far(envelope->process);
+    if (envelope->process == world.rank || !is_short || !spend_credit(send)) {
+        message_offer(send);
+        return;
+    }
+    const void *address = send;
+    memcpy(packed, (const void *)&address, sizeof(address));
+    datatype_pack(send->type, send->items, 0, packed + sizeof(address), send->bytes);
+    count_offer(envelope->process);
+    send_enveloped(envelope, PACKET_SYNCHRONOUS, packed, sizeof(address) + send->bytes);
 }
 
 void message_send(struct transfer *send)
@@ -535,6 +579,8 @@ static bool drop_offer(int process, const struct transfer *sender)
 {
     LIST_EACH_ENTRY(struct message, message, &unexpected.entries, entry.link) {
         if (message->offer.sender == sender && message->entry.envelope.process == process) {
+            if (message->is_eager)
+                return_credit(process, message->offer.length);
             message_claim(message);
             free_message(message);
             return true;
@@ -577,14 +623,28 @@ void message_cancel_receive(struct transfer *receive)
 
 /* ---- packets ---- */
 
+static NOINLINE void take_rare(struct packet *packet)
+{
+    if (packet->raw.tag == PACKET_ORDER)
+        order_input(packet);
+    else if (packet->raw.tag == PACKET_GREETING)
+        take_greeting(packet);
+    else
+        take_recall(packet);
+}
+
 void messages_input(struct packet *packet)
 {
     const struct label label = {packet->raw.tag, packet->raw.mark};
     const struct envelope envelope = label_envelope(label, packet->process);
     struct offer offer;
-    switch ((enum packet_kind)label_kind(label)) {
+    switch (label_kind(label)) {
     case PACKET_EAGER:
-        take_eager(&envelope, packet);
+        take_eager(&envelope, nullptr, packet);
+        break;
+    case PACKET_SYNCHRONOUS:
+        port_read(packet, (void *)&offer.sender, sizeof(void *));
+        take_eager(&envelope, offer.sender, packet);
         break;
     case PACKET_OFFER:
         port_read(packet, &offer, sizeof(offer));
@@ -600,18 +660,12 @@ void messages_input(struct packet *packet)
         peers[packet->process]->spent -= packet->raw.mark;
         settled += packet->raw.mark;
         break;
-    case PACKET_RECALL:
-        take_recall(packet);
-        break;
-    case PACKET_ORDER:
-        order_input(packet);
-        break;
     case PACKET_REPLY:
-        if (label.tag == PORT_GREETING)
-            take_greeting(packet);
-        else if (packet->left > 0)
+        if (packet->left > 0)
             take_reply(packet);
         break;
+    default:
+        take_rare(packet);
     }
 }
 

@@ -2,10 +2,10 @@
 /* Moves messages between ranks, and matches them with receives.
  *
  * A message of up to MESSAGE_EAGER_BYTES is sent at once, and waits at its receiver. It uses up
- * *credit*, which returns when it has been received. A longer message, a synchronous one, and one
- * for which the sender has no credit is only *offered*. Offers keep their place in the order of
- * matching, so a message that is held back blocks no other. The receiver then copies the bytes from
- * the sender's memory, or *grants* them part by part.
+ * *credit*, which returns when it has been received. A longer message, and one for which the sender
+ * has no credit, is only *offered*. Offers keep their place in the order of matching, so a message
+ * that is held back blocks no other. The receiver then copies the bytes from the sender's memory,
+ * or *grants* them part by part. A short synchronous message is both sent and offered.
  *
  * Nothing here waits. runtime/progress.h brings the packets. */
 #ifndef RUNTIME_MESSAGE_H
@@ -74,7 +74,8 @@ struct message {
     struct object object;
     struct comm *comm; /* once a matched probe has taken it */
     struct match_entry entry;
-    struct offer offer; /* has the length of an eager message too, whose bytes follow the struct */
+    struct offer offer; /* has the length of an eager message too */
+    bool is_eager;      /* its bytes follow the struct */
 };
 
 extern struct message message_no_proc;
@@ -91,8 +92,9 @@ bool messages_are_offered_abroad(void);
 /* Sends at once if that is possible, and returns true then. It does not touch |send|. */
 bool message_try_send(const struct transfer *send);
 void message_send(struct transfer *send);
-/* The send is done only when a receive has matched it. */
+/* With these two, the send is done only when a receive has matched it. */
 void message_offer(struct transfer *send);
+void message_send_synchronous(struct transfer *send);
 void message_receive(struct transfer *receive);
 /* Polls briefly for the message of a posted |receive|. Returns true if that was the sender's next
  * packet in shared memory, and the receive is done. */

@@ -14,7 +14,7 @@
 enum port_channel { PORT_MESSAGES, PORT_SERVICE, PORT_FILE_REPLIES };
 enum { PORT_ANY = -1, PORT_HEAD_BYTES_MAX = 128, PORT_BODY_BYTES_MAX = 16 << 20 };
 /* The tag of the only packet that a stranger may send. Its |process| is then PROCESS_UNKNOWN. */
-enum { PORT_GREETING = 14 };
+enum { PORT_GREETING = 15 };
 
 /* Call it after processes_open(). */
 void port_open(void);

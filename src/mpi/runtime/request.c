@@ -40,7 +40,7 @@ static int start_send(const struct posting *posting, struct transfer *send)
 {
     int status = MPI_SUCCESS;
     if (posting->kind == REQUEST_SYNCHRONOUS_SEND) {
-        message_offer(send);
+        message_send_synchronous(send);
     } else if (posting->kind == REQUEST_BUFFERED_SEND) {
         status = buffered_send(send);
         finish_now(send);

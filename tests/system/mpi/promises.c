@@ -76,6 +76,45 @@ static void synchronous(void)
     MPI_Wait(&request, MPI_STATUS_IGNORE);
 }
 
+/* Lengths on both sides of those up to which the bytes travel with the offer. They arrive before
+ * and after their receive, which has a gap behind each byte or too little room. */
+static void synchronous_lengths(void)
+{
+    static const int lengths[] = {0, 1, 17, 544, 545, 8 * KIB, (8 * KIB) + 1, EAGER, EAGER + 1};
+    MPI_Datatype spaced;
+    MPI_Comm comm;
+    MPI_Comm_dup(WORLD, &comm);
+    MPI_Comm_set_errhandler(comm, MPI_ERRORS_RETURN);
+    MPI_Type_create_resized(MPI_CHAR, 0, 2, &spaced);
+    MPI_Type_commit(&spaced);
+    for (size_t turn = 0; turn < 8 * sizeof(lengths) / sizeof(*lengths); turn++) {
+        const int length = lengths[turn / 8], is_early = turn & 1, stride = turn & 2 ? 2 : 1;
+        const int room = turn & 4 ? length / 2 : length;
+        MPI_Datatype type = stride == 2 ? spaced : MPI_CHAR;
+        char *in = bytes + (MIB / 2);
+        MPI_Request requests[2];
+        for (int i = 0; i < 2 * length + 2; i++) {
+            bytes[i] = (char)(i % 251);
+            in[i] = -1;
+        }
+        if (is_early) {
+            MPI_Issend(bytes, length, type, other, 0, comm, &requests[0]);
+            MPI_Probe(other, 0, comm, MPI_STATUS_IGNORE);
+        }
+        MPI_Irecv(in, room, type, other, 0, comm, &requests[1]);
+        MPI_Barrier(comm);
+        if (!is_early)
+            MPI_Issend(bytes, length, type, other, 0, comm, &requests[0]);
+        EXPECT(MPI_Wait(&requests[0], MPI_STATUS_IGNORE) == MPI_SUCCESS);
+        EXPECT(MPI_Wait(&requests[1], MPI_STATUS_IGNORE) ==
+               (room < length ? MPI_ERR_TRUNCATE : MPI_SUCCESS));
+        for (int i = 0; i < 2 * length + 2; i++)
+            EXPECT(in[i] == (i < room * stride && i % stride == 0 ? bytes[i] : (char)-1));
+    }
+    MPI_Type_free(&spaced);
+    MPI_Comm_free(&comm);
+}
+
 static void truncated(void)
 {
     MPI_Comm comm;
@@ -404,6 +443,7 @@ int main(int argc, char **argv)
     } cases[] = {{"buffering", buffering},
                  {"held_back", held_back},
                  {"synchronous", synchronous},
+                 {"synchronous_lengths", synchronous_lengths},
                  {"truncated", truncated},
                  {"bundled", bundled},
                  {"cancelled", cancelled},

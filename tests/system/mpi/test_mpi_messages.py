@@ -72,7 +72,7 @@ def test_generated_programs_agree_with_open_mpi(vm, ranks):
 def test_modes_errors_probes_and_threads(vm, where):
     build(vm, "promises")
     vm.sh(f"pvm mpirun {where} -n 2 ./promises synchronous truncated cancelled probed buffered "
-          "disconnected persistent")
+          "disconnected persistent synchronous_lengths")
     vm.sh(f"pvm mpirun {where} {SCRUB} -n 3 ./promises threads freed_in_messages freed_in_scan")
 
 
