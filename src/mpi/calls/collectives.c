@@ -173,10 +173,13 @@ static int allgather(const struct blocks *from, const struct blocks *to, struct 
         TRY(check_blocks(from, 1));
     TRY(check_blocks(to, comm->peers->size));
     const struct region own = has_own ? blocks_at(from, 0) : blocks_at(to, comm->group->rank);
-    struct schedule *schedule = collective_begin(comm, NULL);
-    if (comm_is_inter(comm))
+    const struct collective_key key = {
+        .call = KEY_ALLGATHER, .from = own, .to = {to->items, (size_t)to->count, to->type}};
+    struct schedule *schedule = to->is_uneven ? collective_begin(comm, NULL)
+                                              : collective_begin_like(comm, &key);
+    if (schedule->count == 0 && comm_is_inter(comm))
         schedule_trade(schedule, own, to);
-    else
+    else if (schedule->count == 0)
         schedule_allgather(schedule, own, to);
     return collective_run(schedule, request);
 }

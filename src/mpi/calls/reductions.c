@@ -81,9 +81,14 @@ static int reduce_scatter(const void *from, void *to, MPI_Count count, struct co
         total += (size_t)share;
     }
     TRY(check_items(to, count, type));
-    struct schedule *schedule = collective_begin(comm, op);
-    schedule_reduce_scatter(schedule, region_of(from, total, type),
-                            region_of(to, (size_t)count, type), counts);
+    const struct collective_key key = {.call = KEY_REDUCE_SCATTER,
+                                       .op = op,
+                                       .from = region_of(from, total, type),
+                                       .to = region_of(to, (size_t)count, type)};
+    struct schedule *schedule = counts.values ? collective_begin(comm, op)
+                                              : collective_begin_like(comm, &key);
+    if (schedule->count == 0)
+        schedule_reduce_scatter(schedule, key.from, key.to, counts);
     return collective_run(schedule, request);
 }
 

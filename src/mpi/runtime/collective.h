@@ -9,7 +9,14 @@
 
 /* The arguments of a call. Those that it lacks are 0. */
 struct collective_key {
-    enum { KEY_BARRIER, KEY_BROADCAST, KEY_ALLREDUCE, KEY_ALLTOALL } call;
+    enum {
+        KEY_BARRIER,
+        KEY_BROADCAST,
+        KEY_ALLREDUCE,
+        KEY_ALLTOALL,
+        KEY_ALLGATHER,
+        KEY_REDUCE_SCATTER
+    } call;
     int root;
     struct op *op;
     struct region from, to;

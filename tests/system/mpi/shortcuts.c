@@ -86,6 +86,34 @@ static void repeats(int round)
     EXPECT(to[0] == round && to[1] == round + 1);
 }
 
+/* The same for calls that have as many items as an alltoall or an allreduce. The counts of the last
+ * two change in place. */
+static void repeats_with_blocks(int round)
+{
+    static int from[2], to[2], counts[2];
+    static const int offsets[2] = {0, 1};
+    from[0] = round + rank;
+    from[1] = 2 * from[0];
+    MPI_Alltoall(from, 1, MPI_INT, to, 1, MPI_INT, WORLD);
+    EXPECT(to[1] == (round + 1) * (1 + rank));
+    MPI_Allgather(from, 1, MPI_INT, to, 1, MPI_INT, WORLD);
+    EXPECT(to[0] == round && to[1] == round + 1);
+    to[rank] = -round - rank;
+    MPI_Allgather(MPI_IN_PLACE, 0, MPI_DATATYPE_NULL, to, 1, MPI_INT, WORLD);
+    EXPECT(to[0] == -round && to[1] == -round - 1);
+    MPI_Reduce_scatter_block(from, to, 1, MPI_INT, MPI_SUM, WORLD);
+    EXPECT(to[0] == (2 * round + 1) * (1 + rank));
+    MPI_Reduce_scatter_block(from, to, 1, MPI_INT, MPI_MIN, WORLD);
+    EXPECT(to[0] == round * (1 + rank));
+    counts[0] = 1;
+    counts[1] = round % 2;
+    to[1] = -1;
+    MPI_Allgatherv(from, counts[rank], MPI_INT, to, counts, offsets, MPI_INT, WORLD);
+    EXPECT(to[0] == round && to[1] == (counts[1] ? round + 1 : -1));
+    MPI_Reduce_scatter(from, to, counts, MPI_INT, MPI_MAX, WORLD);
+    EXPECT(counts[rank] == 0 || to[0] == (round + 1) * (1 + rank));
+}
+
 /* A new type has the address of the one that was freed before. */
 static void new_types(int round)
 {
@@ -124,6 +152,8 @@ int main(int argc, char **argv)
     other = 1 - rank;
     for (int round = 0; round < ROUNDS; round++)
         repeats(round);
+    for (int round = 0; round < ROUNDS; round++)
+        repeats_with_blocks(round);
     for (int round = 0; round < ROUNDS; round++) {
         overtaking();
         new_types(round);
