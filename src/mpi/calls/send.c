@@ -54,7 +54,7 @@ static int run_blocking(const struct posting *posting, MPI_Status *status)
 FLATTEN int api_send(const void *items, MPI_Count count, struct datatype *type, int dest, int tag,
                      struct comm *comm)
 {
-    return run_blocking(&(struct posting){REQUEST_SEND, items, count, type, dest, tag, comm},
+    return run_blocking(&(struct posting){REQUEST_ONLY_SEND, items, count, type, dest, tag, comm},
                         MPI_STATUS_IGNORE);
 }
 

@@ -9,10 +9,9 @@
 #include "runtime/order.h"
 #include "runtime/recording.h"
 #include "runtime/world.h"
-#include "system/peer_memory.h"
-#include "system/rand.h"
+#include "system/clock.h"
 
-#include <unistd.h>
+#include <string.h>
 
 /* The first three have an envelope. The others are the whole tag. */
 enum packet_kind {
@@ -26,7 +25,9 @@ enum packet_kind {
     PACKET_RARE,   /* the rest pass as this kind, with higher tags */
     PACKET_ORDER = PACKET_RARE,                /* runtime/order.h */
     PACKET_GREETING = PACKET_RARE + LABEL_KINDS,
-    PACKET_RECALL = PACKET_GREETING + LABEL_KINDS /* has the address of a send to be cancelled */
+    PACKET_RECALL = PACKET_GREETING + LABEL_KINDS, /* has the address of a send to be cancelled */
+    PACKET_HELP = PACKET_RECALL + LABEL_KINDS,
+    PACKET_HELPED = PACKET_HELP + LABEL_KINDS
 };
 
 static_assert((int)PACKET_RARE < LABEL_KINDS && (int)PACKET_GREETING == PORT_GREETING);
@@ -40,15 +41,30 @@ enum {
     NEAR_SYNCHRONOUS_BYTES = 8 * 1024  /* for more, a single copy is faster */
 };
 
+/* A sender spins for about as long as the copy takes. Then it sleeps, and is only worth waking for
+ * a much longer message. */
+enum { HELP_BYTES_MIN = 96 * 1024, HELP_BYTES_PER_NS = 16, HELP_ASLEEP_BYTES_MIN = 2 << 20 };
+
 /* It is a mark, so the most urgent one is 0 (runtime/label.h). */
 enum grant_end { GRANT_IS_LAST, GRANT_CONTINUES, GRANT_CANCELS };
 
+/* In an empty one, |offset| is what the receiver has copied. */
 struct grant {
     struct transfer *sender;
     size_t offset, bytes;
 };
 
-enum readability { UNTRIED, READABLE, UNREADABLE };
+/* Asks a sender to write the first |bytes|. */
+struct help {
+    struct transfer *sender, *receiver;
+    struct near_place place;
+    size_t bytes;
+};
+
+struct helped {
+    struct transfer *receiver;
+    size_t bytes; /* 0 if the write has failed */
+};
 
 struct peer {
     size_t spent; /* credit that this process has used for the peer */
@@ -57,7 +73,8 @@ struct peer {
     struct list granting;
     struct list waiting; /* for room in the window; the first may be partly granted */
     size_t in_flight;
-    enum readability readability;
+    enum near_trust trust;
+    bool cannot_help;
 };
 
 struct message message_no_proc = {.object = OBJECT_STATIC(message_no_proc, OBJECT_MESSAGE)};
@@ -67,7 +84,6 @@ static struct match_queue unexpected = MATCH_QUEUE_INIT(unexpected, false);
 static struct peer **peers; /* by process */
 static size_t peer_count, peer_capacity;
 static size_t offers_abroad;
-static struct offer own_proof;
 static void (*take_reply)(struct packet *reply);
 static char packed[DATA_BYTES];
 /* For messages_balance(): the credit that has returned less that which this process has returned,
@@ -89,7 +105,7 @@ static void add_peer(void)
 static bool begins_message(int tag)
 {
     const unsigned kind = label_kind((struct label){.tag = tag});
-    return kind == PACKET_EAGER || kind == PACKET_OFFER;
+    return kind == PACKET_EAGER || kind == PACKET_OFFER || kind == PACKET_SYNCHRONOUS;
 }
 
 void messages_open(void)
@@ -98,8 +114,7 @@ void messages_open(void)
         add_peer();
     order_open(PACKET_ORDER);
     recording_open(begins_message);
-    own_proof = (struct offer){
-        .proof_address = &own_proof.proof, .proof = rand_u64(), .pid = getpid()};
+    near_open();
 }
 
 int messages_meet(const struct process_name *name)
@@ -152,11 +167,17 @@ static void send_enveloped(const struct envelope *envelope, enum packet_kind kin
     port_send_marked(envelope->process, PORT_MESSAGES, label.tag, label.mark, bytes, length);
 }
 
+/* Of dense items. */
+static char *first_byte(const struct transfer *transfer)
+{
+    return transfer->items + transfer->type->true_lb;
+}
+
 /* Returns at most DATA_BYTES of the stream of |send|. They are valid until the next call. */
 static const void *stream_at(const struct transfer *send, size_t offset, size_t bytes)
 {
     if (send->type->is_dense)
-        return send->items + send->type->true_lb + offset;
+        return first_byte(send) + offset;
     datatype_pack(send->type, send->items, offset, packed, bytes);
     return packed;
 }
@@ -166,7 +187,7 @@ static void unpack_packet(const struct transfer *receive, size_t offset, struct 
 {
     const size_t end = MIN_OF(offset + packet->left, receive->bytes);
     if (receive->type->is_dense) {
-        port_read(packet, receive->items + receive->type->true_lb + offset, end - offset);
+        port_read(packet, first_byte(receive) + offset, end - offset);
     } else {
         for (size_t length; offset < end; offset += length) {
             const void *piece = port_peek(packet, &length);
@@ -280,46 +301,79 @@ void messages_aim(int process, struct pvmi_packet_wait *wait)
         return;
     wait->memory_tid = port_tid(process);
     wait->memory_tag = PACKET_DATA;
-    wait->memory = receive->items + receive->type->true_lb + receive->received;
+    wait->memory = first_byte(receive) + receive->received;
     wait->memory_bytes = MIN_OF(receive->granted - receive->received, (size_t)DATA_BYTES);
 }
 
-/* Returns false if the bytes have to be sent. */
-static bool copy_from_sender(const struct transfer *receive, const struct offer *offer)
+static void release_sender(const struct transfer *receive)
 {
-    struct peer *peer = peers[receive->entry.envelope.process];
-    if (!offer->bytes || !receive->type->is_dense)
+    send_grant(receive->entry.envelope.process, GRANT_IS_LAST,
+               (struct grant){.sender = receive->sender, .offset = wanted_bytes(receive)});
+}
+
+static void grant_all(struct transfer *receive)
+{
+    const int process = receive->entry.envelope.process;
+    receive->granted = receive->received = 0;
+    list_push_back(&peers[process]->waiting, &receive->entry.link);
+    fill_window(process);
+}
+
+static bool is_worth_help(const struct peer *peer, const struct offer *offer, size_t bytes)
+{
+    if (!offer->idle_since_ns || bytes < HELP_BYTES_MIN || peer->cannot_help ||
+        !near_accepts_writes())
         return false;
-    if (peer->readability == UNTRIED) {
-        uint64_t proof = 0;
-        const bool is_read = peer_memory_read((int)offer->pid, offer->proof_address, &proof,
-                                              sizeof(proof));
-        peer->readability = is_read && proof == offer->proof ? READABLE : UNREADABLE;
-    }
-    return peer->readability == READABLE &&
-           peer_memory_read((int)offer->pid, offer->bytes, receive->items + receive->type->true_lb,
-                            wanted_bytes(receive));
+    const int64_t idle_ns = clock_read_ns(CLOCK_MONOTONIC) - offer->idle_since_ns;
+    return bytes >= HELP_ASLEEP_BYTES_MIN || idle_ns < (int64_t)bytes / HELP_BYTES_PER_NS;
+}
+
+/* The sender is released at once, since this rank may not make another call for long. */
+static void copy_with_help(struct transfer *receive, const struct offer *offer)
+{
+    const size_t bytes = wanted_bytes(receive), half = bytes / 2;
+    const struct help help = {offer->sender, receive, near_place_of(first_byte(receive)), half};
+    send_packet(receive->entry.envelope.process, PACKET_HELP, 0, &help, sizeof(help));
+    receive->has_failed_half = !near_read(&offer->place, half, first_byte(receive) + half,
+                                          bytes - half);
+    if (!receive->has_failed_half)
+        release_sender(receive);
+}
+
+static void take_helped(struct packet *packet)
+{
+    struct helped helped;
+    port_read(packet, &helped, sizeof(helped));
+    peers[packet->process]->cannot_help = helped.bytes == 0;
+    if (helped.bytes == 0 || helped.receiver->has_failed_half)
+        grant_all(helped.receiver);
+    else
+        finish(helped.receiver);
 }
 
 static void accept_offer(struct transfer *receive, const struct offer *offer)
 {
     const int process = receive->entry.envelope.process;
+    struct peer *peer = peers[process];
     struct transfer *sender = offer->sender;
     receive->length = offer->length;
+    receive->sender = sender;
     settled--;
+    const size_t bytes = wanted_bytes(receive);
     if (process == world.rank) {
-        datatype_copy(receive->type, receive->items, sender->type, sender->items,
-                      wanted_bytes(receive));
+        datatype_copy(receive->type, receive->items, sender->type, sender->items, bytes);
         finish(sender);
         finish(receive);
-    } else if (wanted_bytes(receive) == 0 || copy_from_sender(receive, offer)) {
-        send_grant(process, GRANT_IS_LAST, (struct grant){.sender = sender});
+        return;
+    }
+    const bool is_near = receive->type->is_dense && near_can_reach(&offer->place, &peer->trust);
+    if (is_near && is_worth_help(peer, offer, bytes)) {
+        copy_with_help(receive, offer);
+    } else if (bytes == 0 || (is_near && near_read(&offer->place, 0, first_byte(receive), bytes))) {
+        release_sender(receive);
         finish(receive);
     } else {
-        receive->sender = sender;
-        receive->granted = receive->received = 0;
-        list_push_back(&peers[process]->waiting, &receive->entry.link);
-        fill_window(process);
+        grant_all(receive);
     }
 }
 
@@ -397,7 +451,7 @@ bool message_take_at_once(struct transfer *receive)
         return false;
     const struct label label = label_of(envelope, PACKET_EAGER);
     const long length = port_take_into(envelope->process, PORT_MESSAGES, label.tag, label.mark,
-                                       receive->items + receive->type->true_lb, receive->bytes);
+                                       first_byte(receive), receive->bytes);
     if (length < 0)
         return false;
     match_remove(&posted, &receive->entry);
@@ -507,13 +561,12 @@ static void count_offer(int process)
 NOINLINE void message_offer(struct transfer *send)
 {
     const struct envelope *envelope = &send->entry.envelope;
-    struct offer offer = {0};
+    struct offer offer = {.sender = send, .length = send->bytes};
     if (send->type->is_dense && !port_is_far(envelope->process)) {
-        offer = own_proof;
-        offer.bytes = send->items + send->type->true_lb;
+        offer.place = near_place_of(first_byte(send));
+        if (send->is_only_task && list_is_empty(&posted.entries) && !port_is_crowded())
+            offer.idle_since_ns = clock_read_ns(CLOCK_MONOTONIC);
     }
-    offer.sender = send;
-    offer.length = send->bytes;
     count_offer(envelope->process);
     if (envelope->process == world.rank)
         take_offer(envelope, &offer);
@@ -550,19 +603,31 @@ static void note_cancelled(struct transfer *send)
     settled--;
 }
 
+static void take_help(struct packet *packet)
+{
+    struct help help;
+    port_read(packet, &help, sizeof(help));
+    const bool is_written = near_write(&help.place, first_byte(help.sender), help.bytes);
+    const struct helped helped = {help.receiver, is_written ? help.bytes : 0};
+    help.sender->has_failed_half = !is_written;
+    send_packet(packet->process, PACKET_HELPED, 0, &helped, sizeof(helped));
+}
+
 static void take_grant(struct packet *packet)
 {
     struct grant grant;
     port_read(packet, &grant, sizeof(grant));
     struct transfer *send = grant.sender;
+    if (send->has_failed_half && grant.bytes == 0)
+        return; /* the receiver did not know yet, and will grant the bytes */
     granted_bytes += grant.bytes;
     for (size_t done = 0, bytes; done < grant.bytes; done += bytes) {
         bytes = MIN_OF(grant.bytes - done, (size_t)DATA_BYTES);
         send_packet(packet->process, PACKET_DATA, 0, stream_at(send, grant.offset + done, bytes),
                     bytes);
     }
-    if (packet->raw.mark == GRANT_IS_LAST && grant.bytes == 0)
-        port_count_copied(packet->process, send->bytes);
+    if (grant.bytes == 0 && grant.offset > 0)
+        port_count_copied(packet->process, grant.offset);
     if (packet->raw.mark == GRANT_CANCELS)
         note_cancelled(send);
     if (packet->raw.mark == GRANT_CONTINUES)
@@ -625,7 +690,11 @@ void message_cancel_receive(struct transfer *receive)
 
 static NOINLINE void take_rare(struct packet *packet)
 {
-    if (packet->raw.tag == PACKET_ORDER)
+    if (packet->raw.tag == PACKET_HELP)
+        take_help(packet);
+    else if (packet->raw.tag == PACKET_HELPED)
+        take_helped(packet);
+    else if (packet->raw.tag == PACKET_ORDER)
         order_input(packet);
     else if (packet->raw.tag == PACKET_GREETING)
         take_greeting(packet);

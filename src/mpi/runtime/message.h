@@ -7,12 +7,16 @@
  * that is held back blocks no other. The receiver then copies the bytes from the sender's memory,
  * or *grants* them part by part. A short synchronous message is both sent and offered.
  *
+ * A sender that only waits *helps* with that copy: it writes the first half while the receiver
+ * reads the second. If either fails, the whole message is granted.
+ *
  * Nothing here waits. runtime/progress.h brings the packets. */
 #ifndef RUNTIME_MESSAGE_H
 #define RUNTIME_MESSAGE_H
 
 #include "datatype/datatype.h"
 #include "matching/queue.h"
+#include "runtime/near.h"
 #include "runtime/port.h"
 #include "runtime/processes.h"
 
@@ -35,7 +39,9 @@ struct transfer {
     void (*on_done)(struct transfer *own); /* or NULL; it may free the transfer, but start none */
 
     bool is_done, is_cancelled;
-    bool is_posted; /* a receive that has no message yet */
+    bool is_posted;       /* a receive that has no message yet */
+    bool is_only_task;    /* a send for which its call waits, and for nothing else */
+    bool has_failed_half; /* of a copy with help */
     /* A receive's message. If it is longer than |bytes|, the rest is lost. The envelope is then
      * that of the message too. */
     size_t length;
@@ -52,6 +58,7 @@ static inline void transfer_init(struct transfer *transfer, struct envelope enve
     transfer->bytes = count * type->size;
     transfer->on_done = NULL;
     transfer->is_done = transfer->is_cancelled = transfer->is_posted = false;
+    transfer->is_only_task = transfer->has_failed_half = false;
     transfer->length = 0;
 }
 
@@ -59,12 +66,8 @@ static inline void transfer_init(struct transfer *transfer, struct envelope enve
 struct offer {
     struct transfer *sender; /* NULL: no offer */
     size_t length;
-    const void *bytes; /* NULL unless they are in one piece on the receiver's computer */
-    /* The processes may be in different namespaces, so a receiver first checks that |pid| has the
-     * number |proof| at |proof_address|. */
-    const void *proof_address;
-    uint64_t proof;
-    int64_t pid;
+    struct near_place place; /* if they are in one piece on the receiver's computer */
+    int64_t idle_since_ns;   /* 0 unless the sender has nothing to do but wait for the answer */
 };
 
 struct comm;

@@ -49,6 +49,7 @@ static int start_send(const struct posting *posting, struct transfer *send)
     } else {
         if (send->bytes <= MESSAGE_EAGER_BYTES)
             progress_poll(); /* credit may have returned */
+        send->is_only_task = posting->kind == REQUEST_ONLY_SEND;
         message_send(send);
     }
     return status;

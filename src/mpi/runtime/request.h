@@ -10,6 +10,7 @@
 
 enum request_kind {
     REQUEST_SEND,
+    REQUEST_ONLY_SEND, /* its call waits for it, and for nothing else */
     REQUEST_SYNCHRONOUS_SEND,
     REQUEST_BUFFERED_SEND,
     REQUEST_RECEIVE,

@@ -115,6 +115,35 @@ static void synchronous_lengths(void)
     MPI_Comm_free(&comm);
 }
 
+/* The sender of so long a message writes half of it, and needs only one call of the receiver. */
+static void helped(void)
+{
+    enum { LENGTH = (3 * MIB) + 1 };
+    static unsigned char items[LENGTH + 1];
+    char flag[4096];
+    MPI_Request request;
+    MPI_Comm_set_errhandler(WORLD, MPI_ERRORS_RETURN);
+    for (int room = LENGTH - 2; room <= LENGTH + 1; room++) {
+        const int length = room < LENGTH ? room : LENGTH;
+        for (int i = 0; i <= LENGTH; i++)
+            items[i] = rank == 0 ? (unsigned char)((i + room) % 251) : 255;
+        snprintf(flag, sizeof(flag), "%s.%d", getenv("FLAG") ? getenv("FLAG") : "", room);
+        if (rank == 0) {
+            MPI_Send(items, LENGTH, MPI_CHAR, 1, 0, WORLD);
+            EXPECT(!getenv("FLAG") || symlink(".", flag) == 0);
+            continue;
+        }
+        MPI_Probe(0, 0, WORLD, MPI_STATUS_IGNORE);
+        MPI_Irecv(items, room, MPI_CHAR, 0, 0, WORLD, &request);
+        while (getenv("FLAG") && access(flag, F_OK) != 0)
+            poll(NULL, 0, 1);
+        EXPECT(MPI_Wait(&request, MPI_STATUS_IGNORE) ==
+               (room < LENGTH ? MPI_ERR_TRUNCATE : MPI_SUCCESS));
+        for (int i = 0; i <= LENGTH; i++)
+            EXPECT(items[i] == (i < length ? (i + room) % 251 : 255));
+    }
+}
+
 static void truncated(void)
 {
     MPI_Comm comm;
@@ -444,6 +473,7 @@ int main(int argc, char **argv)
                  {"held_back", held_back},
                  {"synchronous", synchronous},
                  {"synchronous_lengths", synchronous_lengths},
+                 {"helped", helped},
                  {"truncated", truncated},
                  {"bundled", bundled},
                  {"cancelled", cancelled},

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Messages, collective calls and communicators of the MPI library, on one host and on several.
 Generated programs must print what they print under Open MPI."""
+import os
+import pathlib
+
 import pytest
 
 import pvmtest
@@ -18,6 +21,35 @@ SCRUB = "-x GLIBC_TUNABLES=glibc.malloc.perturb=165:glibc.malloc.tcache_count=0"
 FORBID_READING = """
     #include <errno.h>
     long process_vm_readv(void) { errno = EPERM; return -1; }
+"""
+
+# Reports each long copy between processes, and lets those of $REFUSED fail.
+WATCH_COPIES = """
+    #define _GNU_SOURCE
+    #include <errno.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    #include <string.h>
+    #include <sys/syscall.h>
+    #include <sys/uio.h>
+    #include <unistd.h>
+    typedef const struct iovec *pieces;
+    static long copy(const char *name, long call, pid_t pid, pieces here, pieces there)
+    {
+        if (here->iov_len > 8 && strstr(getenv("REFUSED"), name)) {
+            errno = EFAULT;
+            return -1;
+        }
+        const long copied = syscall(call, pid, here, 1L, there, 1L, 0L);
+        if (copied > 8)
+            puts(name);
+        return copied;
+    }
+    #define COPY(name) ssize_t process_vm_##name##v(pid_t pid, pieces here, unsigned long count, \\
+        pieces there, unsigned long others, unsigned long flags) \\
+        { return copy(#name, SYS_process_vm_##name##v, pid, here, there); }
+    COPY(read)
+    COPY(write)
 """
 
 # Runs a whole program, whose main() has another name, on a thread with little stack.
@@ -41,6 +73,11 @@ SMALL_STACK = """
         return 1;
     }
 """
+
+
+def is_copying_forbidden():
+    scope = pathlib.Path("/proc/sys/kernel/yama/ptrace_scope")
+    return scope.exists() and int(scope.read_text()) > 0
 
 
 def build(vm, name):
@@ -89,6 +126,25 @@ def test_a_thread_with_a_small_stack_can_call_mpi(vm, name, words):
 def test_large_counts_exchanges_and_the_tool_interface(vm, where):
     build(vm, "large")
     vm.sh(f"pvm mpirun {where} {SCRUB} -n 3 ./large collectives datatypes exchanges tools")
+
+
+def test_both_ranks_copy_a_long_message_and_either_copy_may_fail(vm):
+    build(vm, "promises")
+    vm.write("watch.c", WATCH_COPIES)
+    vm.sh("cc -shared -fPIC watch.c -o watch.so && cp watch.so vgpreload.so")
+
+    def copies(refused, options="", library="watch"):
+        out = vm.sh(f"pvm mpirun --oversubscribe -x LD_PRELOAD=$PWD/{library}.so {options} "
+                    f"-x REFUSED={refused} -n 2 ./promises helped").out
+        return out.count("read"), out.count("write")
+
+    if len(os.sched_getaffinity(0)) < 2 or is_copying_forbidden():
+        pytest.skip("it needs two processors, and a system that lets processes read each other")
+    assert copies("none", "-x FLAG=$PWD/flag") == (4, 4)
+    assert copies("write") == (4, 0)
+    assert copies("read") == (0, 4)
+    assert copies("read,write") == (0, 0)
+    assert copies("none", library="vgpreload") == (4, 0)
 
 
 def test_short_blocks_of_a_root_travel_by_host(vm):

@@ -8,17 +8,28 @@
 #include <sys/stat.h>
 #include <sys/uio.h>
 
-bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
+static bool copy(typeof(process_vm_readv) *call, int pid, const char *here, const char *there,
+                 size_t bytes)
 {
     for (size_t done = 0; done < bytes;) {
-        const struct iovec local = {(char *)to + done, bytes - done};
-        const struct iovec remote = {(char *)from + done, bytes - done};
-        const ssize_t copied = process_vm_readv(pid, &local, 1, &remote, 1, 0);
+        const struct iovec local = {(char *)here + done, bytes - done};
+        const struct iovec remote = {(char *)there + done, bytes - done};
+        const ssize_t copied = call(pid, &local, 1, &remote, 1, 0);
         if (copied <= 0)
             return false;
         done += (size_t)copied;
     }
     return true;
+}
+
+bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
+{
+    return copy(process_vm_readv, pid, to, from, bytes);
+}
+
+bool peer_memory_write(int pid, void *to, const void *from, size_t bytes)
+{
+    return copy(process_vm_writev, pid, from, to, bytes);
 }
 
 int peer_memory_open_file(int pid, int fd, uint64_t device, uint64_t inode)

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* POSIX has no way to read another process. */
+/* POSIX has no way to reach another process. */
 #include "system/peer_memory.h"
 
 #include <errno.h>
 
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
+{
+    return false;
+}
+
+bool peer_memory_write(int pid, void *to, const void *from, size_t bytes)
 {
     return false;
 }
