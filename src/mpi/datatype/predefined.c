@@ -43,6 +43,10 @@ struct sixteen {
     },
 
 #define INDEX_AT(label) offsetof(struct pair_##label, index)
+/* Most pairs have no gap before the index. They are one run, and their second strip is unused. */
+#define IS_ONE_RUN(label, first_type) (INDEX_AT(label) == sizeof(first_type))
+#define FIRST_RUN(label, first_type, second_type)                                                  \
+    (sizeof(first_type) + (IS_ONE_RUN(label, first_type) ? sizeof(second_type) : 0))
 #define PAIR(label, first, first_type, second, second_type)                                        \
     [DATATYPE_##label] = {                                                                         \
         .object = OBJECT_AT(DATATYPE_##label),                                                     \
@@ -57,10 +61,10 @@ struct sixteen {
                                     sizeof(first_type)}},                                          \
         .block_count = 2,                                                                          \
         .repeats = 1,                                                                              \
-        .strips = (struct strip[]){{0, sizeof(first_type), 1, 0, 0},                               \
+        .strips = (struct strip[]){{0, FIRST_RUN(label, first_type, second_type), 1, 0, 0},        \
                                    {INDEX_AT(label), sizeof(second_type), 1, 0,                    \
                                     sizeof(first_type)}},                                          \
-        .strip_count = 2,                                                                          \
+        .strip_count = IS_ONE_RUN(label, first_type) ? 1 : 2,                                      \
         .alike = &datatype_predefined[DATATYPE_##label],                                           \
         .elements = 2,                                                                             \
         .external_size = EXTERNAL_##first + EXTERNAL_##second,                                     \
