@@ -143,9 +143,14 @@ void posting_release(const struct posting *posting)
 bool requests_are_listed;
 struct list requests_listed = {&requests_listed, &requests_listed};
 
+/* malloc() is quick only for the last seven blocks of a size, and programs have more in flight. */
+enum { SPARE_REQUESTS = 256 };
+static struct request *spares[SPARE_REQUESTS];
+static size_t spare_count;
+
 struct request *request_new(const struct posting *posting)
 {
-    struct request *request = world_alloc(sizeof(*request));
+    struct request *request = spare_count ? spares[--spare_count] : world_alloc(sizeof(*request));
     object_init(&request->object, OBJECT_REQUEST);
     request->posting = *posting;
     request->is_persistent = request->is_active = request->is_complete = false;
@@ -210,7 +215,11 @@ int request_release(struct request *request)
     posting_release(&request->posting);
     if (UNLIKELY(request->stages))
         stages_free(request->stages);
-    mem_free(request->hooks);
-    mem_free(request);
+    if (request->hooks)
+        mem_free(request->hooks);
+    if (spare_count < SPARE_REQUESTS)
+        spares[spare_count++] = request;
+    else
+        mem_free(request);
     return status;
 }
