@@ -41,6 +41,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "folder_files": (2000, 20), "folder_mib": (50, 1), "folder_jobs": (1000, 20),
     "output_steps": (1500, 3), "pause_ms": (5000, 1), "fan_hosts": (16, 2), "fan_mib": (256, 2),
     "transfer_mb": (2000, 2),
+    "overlap_ms": (100, 1), "overlap_steps": (5, 1),
     "mpi_starts": (3, 1), "melt_steps": (400, 5), "hpl_order": (1000, 100),
     # Runs of NetPIPE: smallest size, largest size, repeats.
     "mpi_short": (((1, 4 * KIB, 3000),), ((4 * KIB, 4 * KIB, 2),)),
@@ -332,8 +333,8 @@ FLOORS = Topic("floors", "Floors", [
 ], ())
 
 TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS,
-          kernels.CORES, *same_binary.TOPICS, mpi_counts.TOPIC, mpi_matching.TOPIC, SPAWN, GROWTH,
-          many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS, long_messages.TOPIC, folders.TOPIC,
-          LOOPBACK, OLD, FLOORS)
+          kernels.CORES, *same_binary.TOPICS, same_binary.OVERLAP, mpi_counts.TOPIC,
+          mpi_matching.TOPIC, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS,
+          long_messages.TOPIC, folders.TOPIC, LOOPBACK, OLD, FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

@@ -12,12 +12,14 @@
 #include <string.h>
 
 enum { BATCHES = 9, WARM_STEPS = 40, GRID_COLUMNS = 34, BURST = 64, PIECE_DOUBLES = 8 };
-enum need { NOTHING, WHOLE_FILE, INTERLEAVED_FILE, WINDOW, LOCKED_WINDOW };
+enum { LONG_BYTES = 1 << 20 };
+enum need { NOTHING, LONG_RECEIVE, WHOLE_FILE, INTERLEAVED_FILE, WINDOW, LOCKED_WINDOW };
 
 struct work {
     int count; /* doubles in a message */
     double *in, *out;
     MPI_Datatype column;
+    MPI_Request long_receive;
     MPI_File file;
     MPI_Win window;
 };
@@ -174,6 +176,13 @@ static void fetch_and_add(const struct work *work, long step)
     MPI_Win_flush(next_rank(), work->window);
 }
 
+static void compare_and_swap(const struct work *work, long step)
+{
+    const long next = step + 1;
+    MPI_Compare_and_swap(&next, &step, work->out, MPI_LONG, next_rank(), 0, work->window);
+    MPI_Win_flush(next_rank(), work->window);
+}
+
 static void lock(const struct work *work, long step)
 {
     MPI_Win_lock(MPI_LOCK_EXCLUSIVE, next_rank(), 0, work->window);
@@ -193,6 +202,7 @@ static const struct call {
     void (*run)(const struct work *work, long step);
     enum need need;
 } calls[] = {{"ping", ping, NOTHING},
+             {"beside", ping, LONG_RECEIVE},
              {"barrier", barrier, NOTHING},
              {"broadcast", broadcast, NOTHING},
              {"allreduce", allreduce, NOTHING},
@@ -212,6 +222,7 @@ static const struct call {
              {"get", get, LOCKED_WINDOW},
              {"accumulate", accumulate, LOCKED_WINDOW},
              {"fetch_and_add", fetch_and_add, LOCKED_WINDOW},
+             {"compare_and_swap", compare_and_swap, LOCKED_WINDOW},
              {"lock", lock, WINDOW},
              {"fence", fence, WINDOW}};
 
@@ -277,7 +288,10 @@ static void open_file(struct work *work, bool is_interleaved)
 
 static void provide(struct work *work, enum need need)
 {
+    static char room[LONG_BYTES];
     double *memory;
+    if (need == LONG_RECEIVE)
+        MPI_Irecv(room, LONG_BYTES, MPI_CHAR, next_rank(), 1, MPI_COMM_WORLD, &work->long_receive);
     if (need == WHOLE_FILE || need == INTERLEAVED_FILE)
         open_file(work, need == INTERLEAVED_FILE);
     if (need < WINDOW)
@@ -296,8 +310,13 @@ static void give_up(struct work *work, enum need need)
         MPI_Win_unlock_all(work->window);
     if (need >= WINDOW)
         MPI_Win_free(&work->window);
-    else if (need != NOTHING)
+    if (need == WHOLE_FILE || need == INTERLEAVED_FILE)
         MPI_File_close(&work->file);
+    if (need == LONG_RECEIVE) {
+        MPI_Cancel(&work->long_receive);
+        /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): provide() has started it */
+        MPI_Wait(&work->long_receive, MPI_STATUS_IGNORE);
+    }
 }
 
 static void measure(const struct call *call, const char *word, double ms)

@@ -37,6 +37,7 @@ class Links(NamedTuple):
     mbit: int = 0
     trip_ms: int = 0
     is_routed: bool = False
+    burst_kib: int = 8  # a longer send is cut into packets, which costs processor time
 
 
 @functools.cache
@@ -45,7 +46,7 @@ def absent(links: Links = Links()) -> Optional[str]:
     probes = {"ip link add type veth && ip link add type bridge":
               "no user namespaces with veth, or no ip; --only loopback needs neither"}
     if links.mbit:
-        probes["tc " + limit_rate("lo", links.mbit)] = "no tc, or a kernel without tbf"
+        probes["tc " + limit_rate("lo", links)] = "no tc, or a kernel without tbf"
     if links.trip_ms:
         probes["ip tuntap add mode tun"] = "no access to /dev/net/tun"
     for probe, reason in probes.items():
@@ -56,8 +57,9 @@ def absent(links: Links = Links()) -> Optional[str]:
     return None
 
 
-def limit_rate(device: str, mbit: int) -> str:
-    return f"qdisc add dev {device} root tbf rate {mbit}mbit burst 8k latency {QUEUE_MS}ms"
+def limit_rate(device: str, links: Links) -> str:
+    return (f"qdisc add dev {device} root tbf rate {links.mbit}mbit burst {links.burst_kib}k "
+            f"latency {QUEUE_MS}ms")
 
 
 def enter(pid: int) -> list[str]:
@@ -91,8 +93,8 @@ class Network:
             self.shell(self.switch,
                        f"ip link add v{i} up master br0 type veth peer name eth0 netns {pid}")
             if links.mbit:
-                self.shell(self.switch, "tc " + limit_rate(f"v{i}", links.mbit))
-                self.shell(pid, "tc " + limit_rate("eth0", links.mbit))
+                self.shell(self.switch, "tc " + limit_rate(f"v{i}", links))
+                self.shell(pid, "tc " + limit_rate("eth0", links))
 
     def join_by_router(self) -> None:
         """Each host has only this neighbour: all namespaces share a table of 1,024 by default."""

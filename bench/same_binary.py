@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Measures programs that were built for Open MPI, under `pvm mpirun` and under Open MPI itself.
 
-MPICH runs its own build of NetPIPE and of mpi_calls.c. Every program has two ranks. On one host the
-launchers place them as they do by default. Two hosts share this computer's cores, so there each
-rank is bound to a core of its own.
+MPICH runs its own build of NetPIPE, mpi_calls.c and mpi_overlap.c. Every program has two ranks. On
+one host the launchers place them as they do by default. Two hosts share this computer's cores, so
+there each rank is bound to a core of its own.
 """
 # mypy: allow-untyped-calls
 import contextlib
@@ -28,6 +28,7 @@ Figures = dict[Any, float]
 
 HOST, HOSTS = "host", "hosts"
 STAGES = {HOST: "MPI on one host", HOSTS: "MPI between hosts"}
+GIGABIT, GIGABIT_LINKS = "MPI on links of 1 Gbit/s", network.Links(1000, burst_kib=128)
 MPICH = "MPICH"
 CIPHER = Base("mpi_cipher_hosts", "cipher")
 ONE_THREAD = {"OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
@@ -65,7 +66,9 @@ CALLS = {"barrier:0": ("barrier", [0]),
                              [size] * 2) for size in (512, 8 * KIB, 128 * KIB)}}
 
 # The same for files, windows and the rarer calls; with the goals on one host and between hosts.
-FEATURES: dict[str, tuple[str, float, float | None]] = {
+FEATURES: dict[str, tuple[str, float | None, float | None]] = {
+    **{f"ping:{size}": (f"a message of {size_name(size)}", 0.8, None)
+       for size in (128 * KIB, 2 * MIB)},
     "ssend:8": ("MPI_Ssend of 8 B", 1, 1),
     "burst:8": ("64 short messages in flight", 0.8, 0.8),
     f"reduce_local:{128 * KIB}": ("MPI_Reduce_local of 128 KiB", 0.9, 0.9),
@@ -76,17 +79,29 @@ FEATURES: dict[str, tuple[str, float, float | None]] = {
     "read:64": ("MPI-IO, a read of 64 B", 1.1, None),
     "write_pieces:1280000": ("MPI-IO, writing 20,000 interleaved pieces", 0.2, 0.2),
     "read_pieces:1280000": ("MPI-IO, reading them", 1.1, None),
+    "beside:8": ("a message of 8 B while a long receive is posted", 0.9, 1.1),
     **{f"{call}:{size}": (f"window, {call.replace('_', ' ')} of {size_name(size)}", 1,
                           1 if size < KIB else None)
        for call in ("put", "get", "accumulate") for size in (8, 128 * KIB)},
     **{f"{call}:8": (f"window, {call.replace('_', ' ')}", 1, 1)
-       for call in ("fetch_and_add", "lock", "fence")}}
+       for call in ("fetch_and_add", "compare_and_swap", "lock", "fence")}}
+
+# By the word of mpi_overlap.c: the title and the goal.
+OVERLAPS = {"exchange": ("an exchange of 8 MiB around 100 ms of computing", 0.7),
+            "allreduce": ("an allreduce of 8 MiB around the same", None),
+            "stencil": ("a stencil of 256³ points that overlaps its halos", 0.85),
+            **{call: (f"window, {call.replace('_', ' ')} while the target computes for 20 ms", 0.1)
+               for call in ("put", "get", "fetch_and_add")}}
 
 
 # ---- launching ----
 
 def is_local(measure: Measure) -> bool:
     return measure.stage == STAGES[HOST]
+
+
+def links_of(measure: Measure) -> network.Links:
+    return GIGABIT_LINKS if measure.stage == GIGABIT else network.Links()
 
 
 @contextlib.contextmanager
@@ -99,12 +114,12 @@ def on_one_host(player: Any) -> network.Launch:
 
 
 @contextlib.contextmanager
-def on_two_hosts(player: Any) -> network.Launch:
+def on_two_hosts(player: Any, links: network.Links) -> network.Launch:
     binder = player.work / "bind"
     binder.write_text(BINDER)
     binder.chmod(0o755)
     with contextlib.ExitStack() as stack:
-        net = network.Network(stack, 2, player)
+        net = network.Network(stack, 2, player, links)
         if player.name == OURS:
             pvm, environment = stack.enter_context(network.by_pvm(player, net, player.build.pvm))
             hosts = f"{network.FIRST_NAME},{net.addresses[1]}"
@@ -118,8 +133,8 @@ def on_two_hosts(player: Any) -> network.Launch:
 def mpirun(player: Any, measure: Measure, command: Sequence[str],
            wrapper: Sequence[str] = ()) -> str:
     """Runs |command| in the directory of directory_of(), and returns its output."""
-    place = on_one_host if is_local(measure) else on_two_hosts
-    launcher, environment = player.keep(lambda: place(player))
+    launcher, environment = player.keep(lambda: on_one_host(player) if is_local(measure) else
+                                        on_two_hosts(player, links_of(measure)))
     return str(run([*wrapper, *launcher, *command], cwd=directory_of(player),
                    env={**environment, **ONE_THREAD, "LC_ALL": "C"}))
 
@@ -130,10 +145,10 @@ def directory_of(player: Any) -> pathlib.Path:
     return directory
 
 
-def calls_program(player: Any) -> str:
+def calls_program(player: Any, name: str = "mpi_calls") -> str:
     if player.name != OURS:
-        return str(player.program("mpi_calls"))
-    return str(player.compile("mpi_calls", ["mpi_calls.c"], compiler="mpicc.openmpi"))
+        return str(player.program(name))
+    return str(player.compile(name, [name + ".c"], compiler="mpicc.openmpi"))
 
 
 # ---- the measures ----
@@ -153,6 +168,11 @@ def play_netpipe(player: Any, measure: Measure, scale: Scale) -> Figures:
 def play_calls(player: Any, measure: Measure, scale: Scale) -> Figures:
     return dict(values(mpirun(player, measure,
                               [calls_program(player), str(scale["data_ms"]), *measure.metrics])))
+
+
+def play_overlap(player: Any, measure: Measure, scale: Scale) -> Figures:
+    words = [str(scale["overlap_ms"]), str(scale["overlap_steps"]), *measure.metrics]
+    return dict(values(mpirun(player, measure, [calls_program(player, "mpi_overlap"), *words])))
 
 
 def found(pattern: str, text: str) -> float:
@@ -228,7 +248,7 @@ def play_start(player: Any, measure: Measure, scale: Scale) -> Figures:
 
 
 PLAYS = {"netpipe": play_netpipe, "calls": play_calls, "lmp": play_lammps, "hpcc": play_hpcc,
-         "cipher": play_cipher, "start": play_start}
+         "cipher": play_cipher, "start": play_start, "overlap": play_overlap}
 
 
 def absent(build: Any, measure: Measure) -> Optional[str]:
@@ -244,7 +264,7 @@ def absent(build: Any, measure: Measure) -> Optional[str]:
     reason: Optional[str] = missing(program)
     if reason or is_local(measure):
         return reason
-    reason = sshbed.reason_not() if kind == "start" else network.absent()
+    reason = sshbed.reason_not() if kind == "start" else network.absent(links_of(measure))
     return reason or None
 
 
@@ -292,7 +312,7 @@ def goals_at(place: str) -> Iterator[Goal]:
         yield goal(title, "calls", word, (1, 1.1), is_long=sizes[0] in LONG)
     for word, (title, on_host, between) in FEATURES.items():
         yield Goal(title, f"mpi_features_{place}", word, between if place == HOSTS else on_host,
-                   OPEN_MPI, "µs")
+                   MPIS if title.startswith("window") else OPEN_MPI, "µs")
     yield goal("LAMMPS, 4,000 atoms", "lammps", "s", (1.03, 1.1), "s")
     yield goal("HPL from hpcc", "hpl", "s", (1.03, 1.1), "s")
     yield goal("start and end of a trivial program", "start", "ms", (0.3, 0.5), "ms")
@@ -310,3 +330,10 @@ def topic_at(place: str) -> Topic:
 
 
 TOPICS = topic_at(HOST), topic_at(HOSTS)
+OVERLAP = Topic(
+    "mpi_overlap", GIGABIT + ": communication while the program computes",
+    [Measure("mpi_computing", GIGABIT + ", beside computation", play, "overlap",
+             {word: title + ", ms" for word, (title, _) in OVERLAPS.items()}, (OURS, *MPIS),
+             stage=GIGABIT)],
+    [Goal(title, "mpi_computing", word, limit, MPIS, "ms")
+     for word, (title, limit) in OVERLAPS.items()])
