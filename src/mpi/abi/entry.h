@@ -35,7 +35,7 @@ void entry_drop_lock(void);
 /* As library_lock() and library_unlock(), but these also serve runtime/recording.h. */
 static inline void entry_lock(const char *call)
 {
-    if (gate_is_watched())
+    if (turns_are_watched())
         entry_take_lock(call);
     else
         library.unwatched++;
@@ -44,7 +44,7 @@ static inline void entry_lock(const char *call)
 
 static inline void entry_unlock(void)
 {
-    if (gate_is_watched())
+    if (turns_are_watched())
         entry_drop_lock();
     else
         library.unwatched--;

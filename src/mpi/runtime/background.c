@@ -2,7 +2,7 @@
 /* Starts and ends the background thread, which handles packets in each of its turns. */
 #include "runtime/background.h"
 
-#include "runtime/gate.h"
+#include "runtime/turns.h"
 #include "runtime/library.h"
 #include "runtime/progress.h"
 #include "runtime/thread.h"
@@ -15,11 +15,11 @@ static pthread_t thread;
 static void *run(void *unused)
 {
     pvmi_packet_become_helper();
-    for (bool has_paid = true; gate_await_turn(has_paid);) {
+    for (bool has_paid = true; turns_await(has_paid);) {
         const uint64_t before = messages_granted_bytes();
-        progress_in_background(gate_may_go_on);
+        progress_in_background(turns_may_go_on);
         has_paid = messages_granted_bytes() != before;
-        gate_end_turn();
+        turns_end();
     }
     return nullptr;
 }
@@ -27,43 +27,43 @@ static void *run(void *unused)
 static void forget_in_child(void)
 {
     phase = ENDED;
-    gate_forked();
+    turns_forked();
 }
 
 /* A program that gives up without MPI_Finalize() frees the buffers of its requests as it exits. */
 static void deny_further_turns(void)
 {
     if (phase == RUNNING)
-        gate_enter();
+        turns_enter();
 }
 
 static bool start(void)
 {
-    gate_init();
+    turns_init();
     return pthread_atfork(nullptr, nullptr, forget_in_child) == 0 &&
            atexit(deny_further_turns) == 0 && thread_start(&thread, run) == 0;
 }
 
 void background_begin(void)
 {
-    gate_add_work(1);
-    if (phase == ENDED || !library_pass_gate())
+    turns_add_work(1);
+    if (phase == ENDED || !library_join_turns())
         return;
     if (phase == NOT_STARTED)
         phase = start() ? RUNNING : ENDED;
     if (phase == RUNNING)
-        gate_open();
+        turns_open();
 }
 
 void background_end(void)
 {
-    gate_add_work(-1);
+    turns_add_work(-1);
 }
 
 void background_stop(void)
 {
     if (phase == RUNNING) {
-        gate_dismiss();
+        turns_dismiss();
         pthread_join(thread, nullptr);
     }
     phase = ENDED;

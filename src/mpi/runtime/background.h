@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The background thread moves long messages between computers while the program computes. It starts
- * with the first such operation, takes turns with the program (runtime/gate.h), and never calls the
- * program's code. Without the thread, as when the system refuses one, the operations advance in the
- * program's calls. */
+ * with the first such operation, takes turns with the program (runtime/turns.h), and never calls
+ * the program's code. Without the thread, as when the system refuses one, the operations advance in
+ * the program's calls. */
 #ifndef RUNTIME_BACKGROUND_H
 #define RUNTIME_BACKGROUND_H
 

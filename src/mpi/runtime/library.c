@@ -13,14 +13,14 @@ static _Thread_local unsigned depth;
 void library_allow_threads(void)
 {
     library.has_lock = true;
-    gate_watch_always();
+    turns_watch_always();
 }
 
 void library_take_lock(void)
 {
     if (depth++ > 0)
         return;
-    gate_enter();
+    turns_enter();
     if (library.has_lock)
         pthread_mutex_lock(&mutex);
 }
@@ -33,11 +33,11 @@ void library_drop_lock(void)
     } else if (--depth == 0) {
         if (library.has_lock)
             pthread_mutex_unlock(&mutex);
-        gate_leave();
+        turns_leave();
     }
 }
 
-bool library_pass_gate(void)
+bool library_join_turns(void)
 {
     if (depth == 0 && library.unwatched == 1) {
         library.unwatched = 0;

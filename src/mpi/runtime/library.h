@@ -3,7 +3,7 @@
 #ifndef RUNTIME_LIBRARY_H
 #define RUNTIME_LIBRARY_H
 
-#include "runtime/gate.h"
+#include "runtime/turns.h"
 
 enum library_phase { LIBRARY_NEW, LIBRARY_RUNNING, LIBRARY_FINALIZED };
 
@@ -11,7 +11,7 @@ struct library {
     enum library_phase phase;
     bool has_lock;    /* the program has asked for MPI_THREAD_MULTIPLE */
     const char *call; /* the name of the call that has the lock, which its entry point sets */
-    int unwatched;    /* the calls in progress that have not passed the gate */
+    int unwatched;    /* the calls in progress that have not entered the turns */
 };
 
 extern struct library library;
@@ -20,9 +20,9 @@ extern struct library library;
 void library_allow_threads(void);
 void library_take_lock(void);
 void library_drop_lock(void);
-/* Makes the present call enter the gate, unless it has. That fails in a callback whose outer call
+/* Makes the present call enter the turns, unless it has. That fails in a callback whose outer call
  * has not, since the background could then run beside the rest of that call. */
-bool library_pass_gate(void);
+bool library_join_turns(void);
 
 /* The state that a thread sets aside while it does not have the lock. */
 struct library_pause {
@@ -41,7 +41,7 @@ void library_notify(void);
  * recursive, since the program's callbacks may make calls. */
 static inline void library_lock(void)
 {
-    if (gate_is_watched())
+    if (turns_are_watched())
         library_take_lock();
     else
         library.unwatched++;
@@ -49,7 +49,7 @@ static inline void library_lock(void)
 
 static inline void library_unlock(void)
 {
-    if (gate_is_watched())
+    if (turns_are_watched())
         library_drop_lock();
     else
         library.unwatched--;

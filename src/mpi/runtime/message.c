@@ -19,11 +19,11 @@ enum packet_kind {
     PACKET_OFFER,
     PACKET_SYNCHRONOUS, /* an offer that is the address of its send, and then all its bytes */
     PACKET_GRANT,
-    PACKET_DATA,   /* the next bytes of the oldest grant */
-    PACKET_CREDIT, /* its mark is the amount */
-    PACKET_REPLY,  /* of a service thread; an empty one only ends a wait */
-    PACKET_RARE,   /* the rest pass as this kind, with higher tags */
-    PACKET_ORDER = PACKET_RARE,                /* runtime/order.h */
+    PACKET_DATA,                /* the next bytes of the oldest grant */
+    PACKET_CREDIT,              /* its mark is the amount */
+    PACKET_REPLY,               /* of a service thread; an empty one only ends a wait */
+    PACKET_RARE,                /* the rest pass as this kind, with higher tags */
+    PACKET_ORDER = PACKET_RARE, /* runtime/order.h */
     PACKET_GREETING = PACKET_RARE + LABEL_KINDS,
     PACKET_RECALL = PACKET_GREETING + LABEL_KINDS, /* has the address of a send to be cancelled */
     PACKET_HELP = PACKET_RECALL + LABEL_KINDS,

@@ -38,7 +38,7 @@ static void run_chores(void)
 static void follow_up(void)
 {
     run_chores();
-    if (library.has_lock && !gate_has_one_caller())
+    if (library.has_lock && !turns_have_one_caller())
         library_notify();
 }
 
@@ -127,7 +127,7 @@ void progress_wait(const struct envelope *awaited)
  * be waiting at the port, or for the lock. */
 static bool may_poll_for_sender(void)
 {
-    return !port_is_crowded() && (!library.has_lock || gate_has_one_caller());
+    return !port_is_crowded() && (!library.has_lock || turns_have_one_caller());
 }
 
 void progress_await(struct transfer *transfer)

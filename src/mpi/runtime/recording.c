@@ -2,7 +2,7 @@
 /* Wraps the calls for packets while a trace window is open. */
 #include "runtime/recording.h"
 
-#include "runtime/gate.h"
+#include "runtime/turns.h"
 #include "runtime/port.h"
 
 struct packet_calls packet_calls = {pvmi_packet_send, pvmi_packet_receive, pvmi_packet_take};
@@ -45,9 +45,9 @@ static void follow_window(bool is_open)
     packet_calls.receive = is_open ? receive_recorded : pvmi_packet_receive;
     packet_calls.take = is_open ? take_recorded : pvmi_packet_take;
     if (is_open)
-        gate_state |= GATE_RECORDED;
+        turns_state |= TURNS_RECORDED;
     else
-        gate_state &= ~GATE_RECORDED;
+        turns_state &= ~TURNS_RECORDED;
 }
 
 void recording_open(bool (*is_message)(int tag))
@@ -63,6 +63,6 @@ void recording_close(void)
 
 void recording_note_call(const char *name)
 {
-    if (gate_state & GATE_RECORDED)
+    if (turns_state & TURNS_RECORDED)
         pvmi_packet_record_call(name);
 }

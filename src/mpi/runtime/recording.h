@@ -2,7 +2,7 @@
 /* Records calls and messages while the Time view of `pvm web` shows this rank.
  *
  * At other times it costs no instruction. The port calls libpvm3 through pointers, which then lead
- * there directly, and the entry points read the word of runtime/gate.h anyway. */
+ * there directly, and the entry points read the word of runtime/turns.h anyway. */
 #ifndef RUNTIME_RECORDING_H
 #define RUNTIME_RECORDING_H
 
