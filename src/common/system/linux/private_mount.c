@@ -71,8 +71,10 @@ static void join_if_peer(void *context, pid_t pid)
 
 static bool join_peer(const struct private_mount *wish)
 {
+    if (!wish->joins)
+        return false;
     struct peer_search search = {.path = wish->paths[0]};
-    if (wish->joins && stat(wish->folder, &search.folder) == 0)
+    if (stat(wish->folder, &search.folder) == 0)
         proctable_each(join_if_peer, &search);
     return search.has_joined;
 }
