@@ -22,6 +22,7 @@ struct wish {
     void *base; /* of the program's own memory */
     MPI_Aint bytes;
     MPI_Aint unit;
+    struct info *hints;
 };
 
 static bool is_allocated(int flavor)
@@ -179,6 +180,7 @@ static void set_predefined(struct win *win, const struct part *own)
 
 static int open_own_part(struct win *win, const struct wish *wish)
 {
+    TRY(api_win_set_info(win, wish->hints));
     TRY(map_parts(win));
     struct part *own = win_own_part(win);
     if (!is_allocated(win->flavor))
@@ -223,26 +225,27 @@ static int allocate(const struct wish *wish, struct comm *comm, void *baseptr, s
 int api_win_create(void *base, MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                    struct win **win)
 {
-    return create(&(struct wish){MPI_WIN_FLAVOR_CREATE, base, size, unit}, comm, win);
+    return create(&(struct wish){MPI_WIN_FLAVOR_CREATE, base, size, unit, info}, comm, win);
 }
 
 int api_win_create_dynamic(struct info *info, struct comm *comm, struct win **win)
 {
-    return create(&(struct wish){MPI_WIN_FLAVOR_DYNAMIC, MPI_BOTTOM, 0, 1}, comm, win);
+    return create(&(struct wish){MPI_WIN_FLAVOR_DYNAMIC, MPI_BOTTOM, 0, 1, info}, comm, win);
 }
 
 int api_win_allocate(MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                      void *baseptr, struct win **win)
 {
-    return allocate(&(struct wish){MPI_WIN_FLAVOR_ALLOCATE, nullptr, size, unit}, comm, baseptr,
-                    win);
+    return allocate(&(struct wish){MPI_WIN_FLAVOR_ALLOCATE, nullptr, size, unit, info}, comm,
+                    baseptr, win);
 }
 
 int api_win_allocate_shared(MPI_Aint size, MPI_Aint unit, struct info *info, struct comm *comm,
                             void *baseptr, struct win **win)
 {
     const char *hint = info_find(info, "alloc_shared_noncontig");
-    TRY(allocate(&(struct wish){MPI_WIN_FLAVOR_SHARED, nullptr, size, unit}, comm, baseptr, win));
+    TRY(allocate(&(struct wish){MPI_WIN_FLAVOR_SHARED, nullptr, size, unit, info}, comm, baseptr,
+                 win));
     (*win)->has_loose_parts = hint && str_equal(hint, "true");
     return MPI_SUCCESS;
 }

@@ -1,10 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The calls that describe and name windows, and attach memory to them. Hints have no effect. */
+/* The calls that describe and name windows, and attach memory to them.
+ * A window remembers the hints of the standard, but works the same with any values. */
 #include "calls/api.h"
 
+#include "base/each.h"
 #include "base/str.h"
 #include "calls/arguments.h"
+#include "runtime/info.h"
 #include "window/win.h"
+
+static const struct hint {
+    const char *key, *default_value;
+} hints[] = {{"no_locks", "false"},
+             {"accumulate_ordering", "rar,raw,war,waw"},
+             {"accumulate_ops", "same_op_no_op"},
+             {"same_size", "false"},
+             {"same_disp_unit", "false"},
+             {"alloc_shared_noncontig", "false"}};
 
 static int check_flavor(const struct win *win, int flavor, const char *creator)
 {
@@ -61,12 +73,24 @@ int api_win_get_group(struct win *win, struct group **group)
 
 int api_win_set_info(struct win *win, struct info *info)
 {
+    ARRAY_EACH(hint, hints, ARRAY_LEN(hints)) {
+        const char *value = info_find(info, hint->key);
+        if (value && !win->hints)
+            TRY(api_info_create(&win->hints));
+        if (value)
+            TRY(info_put(win->hints, hint->key, value));
+    }
     return MPI_SUCCESS;
 }
 
 int api_win_get_info(struct win *win, struct info **info)
 {
-    return api_info_create(info);
+    TRY(api_info_create(info));
+    ARRAY_EACH(hint, hints, ARRAY_LEN(hints)) {
+        const char *value = info_find(win->hints, hint->key);
+        TRY(info_put(*info, hint->key, value ? value : hint->default_value));
+    }
+    return MPI_SUCCESS;
 }
 
 int api_win_set_name(struct win *win, const char *name)

@@ -5,6 +5,7 @@
 #include "base/each.h"
 #include "base/mem.h"
 #include "runtime/error.h"
+#include "runtime/info.h"
 #include "runtime/service.h"
 #include "runtime/world.h"
 
@@ -51,6 +52,7 @@ void win_release(struct win *win)
         service_release();
     mapping_free(&win->mapping);
     errhandler_release(win->errhandler);
+    info_release(win->hints);
     comm_release(win->comm);
     mem_free(win->attached.ranges);
     mem_free(win->parts);

@@ -41,6 +41,7 @@ struct win {
     struct attributes *attributes;
     struct value predefined[5]; /* base, size, unit of displacements, flavor and model */
     char name[MPI_MAX_OBJECT_NAME];
+    struct info *hints; /* that the program has set, or NULL */
 
     struct comm *comm; /* a private one, whose context names the window in requests */
     int flavor;

@@ -87,7 +87,7 @@ def test_locks_progress_shared_memory_errors_and_threads(vm, where):
 
 def test_a_single_rank_needs_no_daemon(vm):
     build(vm)
-    vm.sh("./windows books contend shared errors dynamic tested", err="")
+    vm.sh("./windows books hints contend shared errors dynamic tested", err="")
 
 
 def test_only_a_window_with_far_parts_has_a_thread(vm):

@@ -291,6 +291,34 @@ static void books(void)
     EXPECT(noted == 1 && win == MPI_WIN_NULL);
 }
 
+static int has_hint(const char *key, const char *expected)
+{
+    char value[32] = "";
+    int flag;
+    MPI_Info info;
+    MPI_Win_get_info(win, &info);
+    MPI_Info_get(info, key, sizeof(value) - 1, value, &flag);
+    MPI_Info_free(&info);
+    return strcmp(value, expected) == 0;
+}
+
+static void hints(void)
+{
+    MPI_Info info;
+    MPI_Info_create(&info);
+    MPI_Info_set(info, "no_locks", "true");
+    MPI_Info_set(info, "colour", "red");
+    MPI_Win_create_dynamic(info, WORLD, &win);
+    EXPECT(has_hint("no_locks", "true") && has_hint("colour", ""));
+    EXPECT(has_hint("accumulate_ops", "same_op_no_op"));
+    MPI_Info_delete(info, "no_locks");
+    MPI_Info_set(info, "accumulate_ops", "same_op");
+    MPI_Win_set_info(win, info);
+    MPI_Info_free(&info);
+    EXPECT(has_hint("no_locks", "true") && has_hint("accumulate_ops", "same_op"));
+    MPI_Win_free(&win);
+}
+
 /* All ranks start before they post. */
 static void tested(void)
 {
@@ -359,7 +387,7 @@ int main(int argc, char **argv)
                  {"pairs", pairs},         {"shared", shared},   {"unpaid", unpaid},
                  {"threads", threads},     {"errors", errors},   {"dynamic", dynamic},
                  {"books", books},         {"tested", tested},   {"fatal", fatal},
-                 {"announced", announced}, {"working", working}};
+                 {"announced", announced}, {"working", working}, {"hints", hints}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided, done = 0;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);
