@@ -7,50 +7,57 @@
 #include "runtime/world.h"
 
 #include <stdlib.h>
+#include <string.h>
 
-static char **read_spaced(const char *first, int length, size_t stride, int count)
+static size_t trimmed_length(const char *string, int length)
+{
+    while (length > 0 && string[length - 1] == ' ')
+        length--;
+    return (size_t)length;
+}
+
+static char **read_spaced(const char *first, int length, size_t stride, int count, enum trim trim)
 {
     char **strings = (char **)world_calloc((size_t)MAX_OF(count, 0) + 1, sizeof(*strings));
     for (int i = 0; i < count; i++) {
-        if (fortran_read_string(first + (size_t)i * stride, length, &strings[i]) != MPI_SUCCESS)
+        const char *string = first + (size_t)i * stride;
+        if (trim == TRIM_END)
+            strings[i] = strndup(string, trimmed_length(string, length));
+        else
+            fortran_read_string(string, length, &strings[i]);
+        if (!strings[i])
             world_fail_for_memory();
     }
     return strings;
 }
 
-static bool is_blank(const char *string, int length)
-{
-    while (length > 0 && string[length - 1] == ' ')
-        length--;
-    return length == 0;
-}
-
-static char **read_row(const char *first, int length, size_t stride)
+static char **read_row(const char *first, int length, size_t stride, enum trim trim)
 {
     int count = 0;
-    while (!is_blank(first + (size_t)count * stride, length))
+    while (trimmed_length(first + (size_t)count * stride, length) > 0)
         count++;
-    return read_spaced(first, length, stride, count);
+    return read_spaced(first, length, stride, count, trim);
 }
 
 char **fortran_read_strings(const char *strings, int length, int count)
 {
-    return read_spaced(strings, length, (size_t)length, count);
+    return read_spaced(strings, length, (size_t)length, count, TRIM_BOTH);
 }
 
-char **fortran_read_argv(const char *strings, int length)
+char **fortran_read_argv(const char *strings, int length, enum trim trim)
 {
-    return fortran_lacks_arguments(strings) ? nullptr : read_row(strings, length, (size_t)length);
+    return fortran_lacks_arguments(strings) ? nullptr
+                                            : read_row(strings, length, (size_t)length, trim);
 }
 
-char ***fortran_read_arguments(const char *strings, int length, int count)
+char ***fortran_read_arguments(const char *strings, int length, int count, enum trim trim)
 {
     if (fortran_lacks_arguments(strings) || count < 1)
         return nullptr;
     char ***rows = (char ***)world_calloc((size_t)count + 1, sizeof(*rows));
     for (int i = 0; i < count; i++)
         rows[i] = read_row(strings + (size_t)i * (size_t)length, length,
-                           (size_t)count * (size_t)length);
+                           (size_t)count * (size_t)length, trim);
     return rows;
 }
 

@@ -175,6 +175,7 @@ class Entry:
 class FortranEntry(Entry):
     """Fortran passes everything by reference, and the lengths of strings at the end."""
     sendbuf = "fortran_buffer(sendbuf)"
+    trim = "TRIM_BOTH"
 
     def declaration(self, p: Parameter) -> str:
         if p.is_handle or p.type == "Status":
@@ -239,10 +240,12 @@ class FortranEntry(Entry):
         """The commands or the arguments of a spawn."""
         name = p.name
         kind = p.type if p.length else "argv"
-        count = f", *{p.length}" if p.length else ""
+        rest = f", *{p.length}" if p.length else ""
+        if kind != "strings":
+            rest += f", {self.trim}"
         self.locals.append(f"char {'***' if p.type == 'arguments' else '**'}{name}_ = NULL;")
         self.arrays.append(f"if (comm_spawns_at(comm_, *root)) {name}_ = "
-                           f"fortran_read_{kind}((const char *){name}, {name}_length{count});")
+                           f"fortran_read_{kind}((const char *){name}, {name}_length{rest});")
         self.cleanup.append(f"fortran_free_{p.type}({name}_);")
         return name + "_"
 

@@ -2,7 +2,8 @@
 """Writes what Fortran programs import from MPICH, if gfortran has compiled them.
 
 mpif.h and the module mpi have the usual entry points. So has the module mpi_f08, except that it
-passes each buffer by a descriptor, which may describe a section of an array.
+passes each buffer by a descriptor, which may describe a section of an array, and that the arguments
+of a spawn keep their leading blanks.
 """
 import re
 from collections.abc import Iterator
@@ -23,6 +24,7 @@ OLD_SIZEOF = {"ch": 1, "ch1": 1, "l": 4, "l4": 4, "i": 4, "i1": 1, "i2": 2, "i4"
 class DescriptorEntry(entries.FortranEntry):
     """See abi/descriptor.h for the uses of a buffer."""
     sendbuf = "descriptor_address(sendbuf)"
+    trim = "TRIM_END"
 
     def __init__(self, call: Call):
         self.replaced: dict[str, str] = {}
@@ -76,6 +78,10 @@ def has_descriptor(call: Call) -> bool:
     return any(p.type == "buffer" for p in call.parameters)
 
 
+def differs_in_f08(call: Call) -> bool:
+    return has_descriptor(call) or call.name.startswith("Comm_spawn")
+
+
 def f08_aliases(call: Call, own: str) -> Iterator[str]:
     for name in f08_names("MPI_" + call.name, "_f08ts_" if has_descriptor(call) else "_f08_"):
         yield f'ALIAS({own}, "{name}");'
@@ -88,7 +94,7 @@ def shared_entry(call: Call) -> Iterator[str]:
     own = "fortran_" + call.name.lower()
     yield entries.fortran_function(entries.FortranEntry(call), own)
     yield entries.fortran_names(call, own)
-    if call.in_f08_of_mpich and not has_descriptor(call):
+    if call.in_f08_of_mpich and not differs_in_f08(call):
         yield from f08_aliases(call, own)
 
 
@@ -114,7 +120,7 @@ def fortran_entries() -> str:
 def f08_entries() -> str:
     """The entry points that only mpi_f08 has, and the refusals."""
     calls = [call for call in table.calls()
-             if call.in_f08_of_mpich and (has_descriptor(call) or not call.in_fortran)]
+             if call.in_f08_of_mpich and (differs_in_f08(call) or not call.in_fortran)]
     return entries.source([*(text for call in calls for text in f08_entry(call)), *refusals()])
 
 
