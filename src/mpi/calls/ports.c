@@ -14,6 +14,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -82,9 +83,12 @@ static int await_client(struct bridge *bridge, const char *name, const struct in
 static int read_timeout(const struct info *info, struct patience *patience)
 {
     const char *text = info_find(info, "timeout");
+    if (!text)
+        text = getenv("MPIR_CVAR_CH4_COMM_CONNECT_TIMEOUT");
     int64_t seconds = 0;
     if (text && (str_to_i64(text, &seconds) < 0 || seconds < 0 || seconds > INT32_MAX))
-        return FAIL(MPI_ERR_INFO_VALUE, "the key timeout needs whole seconds, not '%s'", text);
+        return FAIL(MPI_ERR_INFO_VALUE, "the timeout of a connection needs whole seconds, not '%s'",
+                    text);
     patience->until_ms = seconds > 0 ? clock_monotonic_ms() + 1000 * seconds : 0;
     return MPI_SUCCESS;
 }

@@ -321,11 +321,13 @@ static void impatient(void)
     MPI_Info info;
     MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN);
     MPI_Info_create(&info);
-    MPI_Info_set(info, "timeout", "1");
+    if (!getenv("MPIR_CVAR_CH4_COMM_CONNECT_TIMEOUT"))
+        MPI_Info_set(info, "timeout", "1");
     MPI_Open_port(MPI_INFO_NULL, port);
     MPI_Bcast(port, sizeof(port), MPI_CHAR, 0, MPI_COMM_WORLD);
     if (rank == 1)
         EXPECT(MPI_Comm_connect(port, info, 0, MPI_COMM_SELF, &link) == MPI_ERR_PORT);
+    unsetenv("MPIR_CVAR_CH4_COMM_CONNECT_TIMEOUT");
     MPI_Barrier(MPI_COMM_WORLD);
     (rank == 0 ? MPI_Comm_accept : MPI_Comm_connect)(port, MPI_INFO_NULL, 0, MPI_COMM_SELF, &link);
     greet(link, rank, 1 - rank);

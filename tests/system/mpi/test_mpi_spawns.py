@@ -196,6 +196,7 @@ def test_a_wait_for_a_world_that_has_finished_is_ended(user):
 
 def test_mistakes_with_ports_and_names(user):
     user.sh("pvm mpirun -n 2 ./spawns mistakes && pvm mpirun -n 2 ./spawns impatient")
+    user.sh("MPIR_CVAR_CH4_COMM_CONNECT_TIMEOUT=1 pvm mpirun -n 2 ./spawns impatient")
 
 
 def test_two_launches_meet_at_a_port_but_share_no_names_by_chance(user):
