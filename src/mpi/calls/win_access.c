@@ -255,13 +255,22 @@ int api_fetch_and_op(const void *item, void *result, struct datatype *type, int 
     return api_get_accumulate(item, 1, type, result, 1, type, rank, displacement, 1, type, op, win);
 }
 
+static bool is_swappable(const struct datatype *type)
+{
+#ifdef PVM_MPICH /* Open MPI compares the bits of a floating-point number. */
+    if (type->family == FAMILY_REAL || type->family == FAMILY_EXTENDED)
+        return false;
+#endif
+    return type->family != FAMILY_NONE && type->size <= SWAPPED_BYTES_MAX;
+}
+
 int api_compare_and_swap(const void *item, const void *compared, void *result,
                          struct datatype *type, int rank, MPI_Aint displacement, struct win *win)
 {
     const struct target target = {rank, displacement, 1, type};
     char operands[2 * SWAPPED_BYTES_MAX];
     TRY(check_target(&target, win));
-    if (type->family == FAMILY_NONE || type->size > SWAPPED_BYTES_MAX)
+    if (!is_swappable(type))
         return FAIL(MPI_ERR_TYPE, "it needs a predefined datatype of integers or truth values");
     if (rank == MPI_PROC_NULL)
         return MPI_SUCCESS;

@@ -88,6 +88,11 @@ def test_attributes_handlers_and_handles(vm):
         vm.sh(f"LD_LIBRARY_PATH={library_of(vm.build)} ./bookkeeping {part}", err="")
 
 
+def test_the_hints_and_errors_of_windows(vm):
+    build(vm, "windows")
+    vm.sh(f"LD_LIBRARY_PATH={library_of(vm.build)} ./windows hints errors", err="")
+
+
 def test_large_counts_and_small_calls_pass_with_both(vm):
     build(vm, "large")
     for launcher in "mpiexec.mpich -n 2", "pvm mpirun -n 3":

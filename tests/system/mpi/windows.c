@@ -223,6 +223,9 @@ static void errors(void)
     EXPECT(MPI_Get(values, 1, MPI_LONG, ranks, 0, 1, MPI_LONG, win) == MPI_ERR_RANK);
     EXPECT(MPI_Accumulate(values, 1, MPI_LONG, 0, 0, 1, MPI_DOUBLE, MPI_SUM, win) == MPI_ERR_TYPE);
     EXPECT(MPI_Accumulate(values, 1, MPI_FLOAT, 0, 0, 1, MPI_FLOAT, MPI_BOR, win) == MPI_ERR_OP);
+#ifdef MPICH
+    EXPECT(MPI_Compare_and_swap(&one, &one, values, MPI_DOUBLE, 0, 0, win) == MPI_ERR_TYPE);
+#endif
     EXPECT(MPI_Put(values, 3, MPI_LONG, MPI_PROC_NULL, 0, 3, MPI_LONG, win) == MPI_SUCCESS);
     EXPECT(MPI_Win_fence(0, win) == MPI_ERR_RMA_SYNC && MPI_Win_free(&win) == MPI_ERR_RMA_SYNC);
     MPI_Win_unlock_all(win);
