@@ -42,9 +42,10 @@ int together_agree(struct comm *comm, int error, int64_t value, const char *what
     return MPI_SUCCESS;
 }
 
+/* The values differ only if this step has met another collective call. */
 int together_check(struct comm *comm, int error)
 {
-    return together_agree(comm, error, 0, "");
+    return together_agree(comm, error, 0, "the order of the collective calls");
 }
 
 int together_reply(struct file *file, struct store_reply *reply)

@@ -112,6 +112,12 @@ def test_errors_are_fatal_whatever_the_handler_of_the_communicator_is(vm):
           err="MPI_Accumulate failed (MPI_ERR_RMA_RANGE): the access covers the bytes 8 to 15")
 
 
+def test_a_creation_that_meets_another_call_says_so(vm):
+    build(vm)
+    vm.sh("pvm mpirun --oversubscribe -n 2 ./windows astray", status=40,
+          err="the order of the collective calls is not the same in all ranks")
+
+
 def test_ranks_that_cannot_share_memory_lack_only_shared_windows(vm):
     build(vm)
     vm.write("hide.c", HIDE_DESCRIPTORS)

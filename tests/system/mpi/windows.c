@@ -322,6 +322,16 @@ static void hints(void)
     MPI_Win_free(&win);
 }
 
+/* Rank 1 makes another collective call. */
+static void astray(void)
+{
+    int64_t numbers[4] = {0, 0, 5, 5};
+    if (rank == 1)
+        MPI_Allreduce(MPI_IN_PLACE, numbers, 4, MPI_INT64_T, MPI_MAX, WORLD);
+    else
+        open_window(0, 1);
+}
+
 /* All ranks start before they post. */
 static void tested(void)
 {
@@ -386,11 +396,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"contend", contend},     {"passive", passive}, {"moving", moving},
-                 {"pairs", pairs},         {"shared", shared},   {"unpaid", unpaid},
-                 {"threads", threads},     {"errors", errors},   {"dynamic", dynamic},
-                 {"books", books},         {"tested", tested},   {"fatal", fatal},
-                 {"announced", announced}, {"working", working}, {"hints", hints}};
+    } cases[] = {
+        {"contend", contend},     {"passive", passive}, {"moving", moving},   {"pairs", pairs},
+        {"shared", shared},       {"unpaid", unpaid},   {"threads", threads}, {"errors", errors},
+        {"dynamic", dynamic},     {"books", books},     {"tested", tested},   {"fatal", fatal},
+        {"announced", announced}, {"working", working}, {"hints", hints},     {"astray", astray}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided, done = 0;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);
