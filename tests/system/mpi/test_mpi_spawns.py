@@ -7,6 +7,7 @@ import pytest
 
 import pvmtest
 from computers import VirtualMachine
+from fakeslurm import Cluster, job, pvm
 from mpi_tools import copy_sources, library_of, need, open_mpi_library
 
 OPEN_MPI = ("mpirun.openmpi --allow-run-as-root --oversubscribe --bind-to none "
@@ -145,6 +146,35 @@ def test_spawned_ranks_see_the_directory_at_the_path_of_their_parent(user, hosts
     for host in others:
         stubs = f"find {host.home} {host.tmp} -type d -perm 1400; true"
         pvmtest.wait_until(lambda: not user.sh(stubs).out, "no stub")
+
+
+def test_a_detached_run_spawns_on_its_other_hosts(user, hosts):
+    hosts.make("north")
+    hosts.make("south")
+    user.sh("pvm mpirun --detach --name grow -usize 9 -n 1 --host north,south ./spawns where 1 "
+            "</dev/null && pvm runs grow wait")
+    assert lines_of(user.sh("pvm runs grow fetch")) == ["+", "0/1 on south in project, 9 0 -"]
+
+
+def test_spawned_ranks_take_the_free_nodes_of_a_slurm_job(build, user):
+    user.write("child", f"""
+        #!/bin/sh
+        COLOUR=$SLURMD_NODENAME exec {user.folder}/spawns "$@"
+    """)
+    with Cluster(build) as site:
+        del site.env["PVM_POOL"]
+        env = job(site, "11", "c1,c2,c3", SLURM_TASKS_PER_NODE="1(x3)",
+                  CHILD=str(user.folder / "child"))
+        done = pvm(site, "mpirun", "-n", 1, user.folder / "spawns", "where", 2, env=env)
+    assert done.status == 0, done
+    assert [line.split()[-1] for line in lines_of(done)] == ["++", "c2", "c3"]
+
+
+def test_the_size_of_the_universe_can_be_given_as_to_mpich(user):
+    for start, size in (("MPIEXEC_UNIVERSE_SIZE=5 pvm mpiexec", 5),
+                        ("MPIEXEC_UNIVERSE_SIZE=5 pvm mpiexec -usize SYSTEM", 3)):
+        assert f", {size} 0 -" in user.sh(f"{start} --host localhost:3 -n 1 ./spawns where 1").out
+    user.sh("pvm mpiexec -usize many ./spawns where 1", status=1, err="not a number of ranks")
 
 
 def test_spare_hosts_cost_a_run_without_spawns_nothing(user, hosts):

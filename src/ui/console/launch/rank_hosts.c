@@ -161,6 +161,7 @@ bool rank_hosts_read(struct rank_hosts *hosts, const struct mpirun_command *comm
     struct strbuf error = {0};
     hosts->request_count = command->count;
     hosts->stays_local = command->stays_local;
+    hosts->universe = command->universe;
     hosts->requests = allocate(command->count, sizeof(*hosts->requests));
     if (slurm_job_read(&hosts->job, getenv) < 0)
         text_fail(&error, "the nodes of this Slurm job cannot be read; check SLURM_JOB_NODELIST");
@@ -396,6 +397,8 @@ bool rank_hosts_place_again(struct rank_hosts *hosts, const struct map_policy *p
 uint32_t rank_hosts_universe(const struct rank_hosts *hosts)
 {
     uint64_t sum = 0;
+    if (hosts->universe > 0)
+        return MAX_OF(hosts->universe, hosts->mapping.size);
     ARRAY_EACH(slots, hosts->slots, hosts->count)
         sum += *slots < RANK_COUNT_MAX ? *slots : 0;
     return MAX_OF((uint32_t)MIN_OF(sum, RANK_COUNT_MAX), hosts->mapping.size);

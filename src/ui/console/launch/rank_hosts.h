@@ -14,8 +14,9 @@
 struct rank_hosts {
     struct map_request *requests; /* one for each program */
     size_t request_count;
-    bool names_own;      /* this computer is among the hosts */
-    bool stays_local;    /* as in struct mpirun_command */
+    bool names_own;   /* this computer is among the hosts */
+    bool stays_local; /* as in struct mpirun_command, like the next */
+    uint32_t universe;
     bool may_lack_hosts; /* the ranks have run before, so a missing host counts as lost */
     struct slurm_job job;
     struct computer *computers;
@@ -35,7 +36,8 @@ bool rank_hosts_place(struct rank_hosts *hosts, const struct map_policy *policy,
                       const struct host_list *list);
 /* For a restart: places the same number of ranks on the hosts that are present now. */
 bool rank_hosts_place_again(struct rank_hosts *hosts, const struct map_policy *policy);
-/* The value of MPI_UNIVERSE_SIZE: the slots, or the first ranks if these are more. */
+/* The value of MPI_UNIVERSE_SIZE: the user's number or else the slots, but at least the first
+ * ranks. */
 uint32_t rank_hosts_universe(const struct rank_hosts *hosts);
 /* As in Open MPI, north and north.example.org are one computer. */
 bool rank_hosts_is_same_name(const char *a, const char *b);

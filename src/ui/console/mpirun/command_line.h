@@ -32,6 +32,7 @@ struct mpirun_command {
     struct strbuf mappings;      /* word list: the values of --map-by that its options stand for */
     struct strbuf login_refusal; /* why the run must not log in to a host, if so */
     const char *default_hostfile, *binding; /* may be NULL */
+    uint32_t universe;                      /* MPI_UNIVERSE_SIZE; 0 = the slots */
     bool has_map_by;
     bool limits_variables; /* the ranks get only those of the user's variables that she names */
     bool stays_local;      /* without named hosts, also in a Slurm job */

@@ -56,7 +56,7 @@ void parameters_add_environment(struct strbuf *list, char *const *environment)
     for (char name[WORD_BYTES]; *environment; environment++) {
         const char *variable = *environment, *equals = strchr(variable, '=');
         const bool has_prefix = str_has_any_prefix(variable, NAMES("OMPI_MCA_", "PRTE_MCA_"));
-        const bool is_plain = str_has_any_prefix(variable, NAMES("MPIEXEC_TIMEOUT=", "HYDRA_"));
+        const bool is_plain = str_has_any_prefix(variable, NAMES("MPIEXEC_", "HYDRA_"));
         if (!equals || (!has_prefix && !is_plain))
             continue;
         const char *start = variable + (has_prefix ? strlen("OMPI_MCA_") : 0);
@@ -165,6 +165,12 @@ static void take_slots(struct applier *applier)
         policy->counts_threads = true;
     else if (!count_parse(applier->value, &policy->default_slots))
         text_fail(&applier->problem, "that is not supported; use cores, hwthreads or a number");
+}
+
+static void take_universe(struct applier *applier)
+{
+    if (!count_parse(applier->value, &applier->command->universe))
+        text_fail(&applier->problem, "that is not a number of ranks");
 }
 
 static void take_staying(struct applier *applier)
