@@ -48,6 +48,21 @@ static const char *directory_of(const struct watched_job *job)
     return folder->length > 0 ? folder->text : job->place->here;
 }
 
+/* The jobs of a slot mostly have one directory, and each name in it would cost a system call. */
+static const char *find_real_path(struct job_watch *watch, const char *directory)
+{
+    char real[PATH_BYTES];
+    if (str_equal(directory, strbuf_text(&watch->directory)))
+        return strbuf_text(&watch->real);
+    if (!realpath(directory, real))
+        return directory;
+    text_cut(&watch->directory, 0);
+    text_addf(&watch->directory, "%s", directory);
+    text_cut(&watch->real, 0);
+    text_addf(&watch->real, "%s", real);
+    return watch->real.text;
+}
+
 static const char *launch_file(struct workplace *place, const char *name, char path[PATH_BYTES])
 {
     return path_format(path, "%s/%s", scratch_top(&place->scratch), name);
@@ -74,7 +89,6 @@ void job_watch_begin(const struct watched_job *job)
 {
     struct job_watch *watch = job->watch;
     struct workplace *place = job->place;
-    char real[PATH_BYTES];
     watch->watching = job->watcher->watching;
     watch->has_testified = false;
     if (watch->watching == WATCH_LAUNCH)
@@ -82,7 +96,7 @@ void job_watch_begin(const struct watched_job *job)
     if (!has_record(watch))
         return;
     const struct watch_plan plan = {
-        .directory = realpath(directory_of(job), real) ? real : directory_of(job),
+        .directory = find_real_path(watch, directory_of(job)),
         .seen = place->mounts_folder ? same_path_pwd(&place->folders) : nullptr};
     const int failure = watch->watch.record ? watch_empty(&watch->watch, plan.directory, plan.seen)
                                             : watch_open(&watch->watch, &plan);
@@ -94,6 +108,13 @@ void job_watch_begin(const struct watched_job *job)
               "cannot record which files the jobs use: %s; make room in its temporary directory, "
               "or pass --per-host '*' to run them unchecked",
               strerror(failure));
+}
+
+void job_watch_fini(struct job_watch *watch)
+{
+    watch_close(&watch->watch);
+    strbuf_fini(&watch->directory);
+    strbuf_fini(&watch->real);
 }
 
 void job_watch_attach(struct job_watch *watch, struct spawn_plan *plan)

@@ -24,6 +24,7 @@ struct job_watch {
     uint64_t due_us;        /* of the next job_watch_testify(), while that job is watched */
     uint32_t change_count;  /* of the record, at the last one */
     bool has_testified;
+    struct strbuf directory, real; /* of the last job, and its real path */
 };
 
 /* A job, from its start until its end. */
@@ -41,6 +42,7 @@ void watcher_forget(struct watcher *watcher);
 
 /* Before the job starts. A failure makes the host unfit. */
 void job_watch_begin(const struct watched_job *job);
+void job_watch_fini(struct job_watch *watch);
 /* Lets |plan| start a watched process. */
 void job_watch_attach(struct job_watch *watch, struct spawn_plan *plan);
 /* When job_watch_testify() is due, or NEVER. */

@@ -740,7 +740,7 @@ static void finish_worker(struct worker *worker)
     if (worker->busy_count == 0 && !worker->place.scratch.has_left && !worker->outbox.has_given_up)
         folder_copy_keep(&worker->place.copy);
     SLOTS_EACH(slot, worker)
-        watch_close(&slot->watch.watch);
+        job_watch_fini(&slot->watch);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);
     borrowed_close(&worker->place.software);

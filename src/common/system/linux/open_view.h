@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <time.h>
 
-enum { VIEW_SIZES = 13, VIEW_RECENT_BITS = 8 };
+enum { VIEW_SIZES = 13, VIEW_RECENT_BITS = 12 };
 static_assert(OPEN_RECORD_BYTES_MIN << (VIEW_SIZES - 1) == OPEN_RECORD_BYTES_MAX);
 
 /* Callers set the first three members, and the rest begins as zeros. */
