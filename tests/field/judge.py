@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Compares a piece of work under PVM with the same work without it: status, output and the tree."""
+import ast
 import difflib
 import fnmatch
 import hashlib
@@ -79,12 +80,20 @@ def differences(wanted, got, accepted=()):
                     if wanted.tree.get(name) != got.tree.get(name) and not matches(name, spared)]
 
 
+def has_grown(old, new):
+    """Both are from content_of(). A digest does not tell."""
+    return old[:2] in ("b'", 'b"') and new[:2] in ("b'", 'b"') and ast.literal_eval(
+        new).startswith(ast.literal_eval(old))
+
+
 def unkept(before, after):
-    """A line for each file that a run has changed or removed without keeping its old content."""
+    """A line for each file that a run has changed or removed without keeping its old content. An
+    append keeps that in the file itself."""
     old, new = ({name: entry.split(" ", 1)[1].rsplit(LINK, 1)[0] for name, entry in tree.items()
                  if entry.startswith("-")} for tree in (before, after))
     kept = {(name.split("/", 3)[-1], new[name]) for name in new.keys() - old.keys()
             if matches(name, ".pvm-replaced/*/changed/* .pvm-replaced/*/removed/* "
                        ".pvm-replaced/*/failed/*")}
     return [f"{name}: {content} is not kept in .pvm-replaced" for name, content in old.items()
-            if new.get(name) != content and (name, content) not in kept]
+            if new.get(name) != content and (name, content) not in kept and
+            not has_grown(content, new.get(name, ""))]

@@ -32,12 +32,12 @@ def test_field(vm, change, is_right):
 
 
 @planted(lost_changed={"sh": "rm $kept/changed/a"}, lost_removed={"sh": "rm $kept/removed/b"},
-         new_for_old={"sh": "cp a $kept/changed"})
+         new_for_old={"sh": "cp a $kept/changed"}, prepended={"sh": "sed -i 1i0 c"})
 def test_old_files(vm, change, is_right):
     vm.sh("echo 1 >a; echo 2 >b; echo 3 >c")
     before = judge.tree_of(vm.folder)
     vm.sh("kept=.pvm-replaced/2020-02-02; mkdir -p $kept/changed $kept/removed; "
-          "mv a $kept/changed; mv b $kept/removed; echo 4 >a; " + change.get("sh", ":"))
+          "mv a $kept/changed; mv b $kept/removed; echo 4 | tee a >>c; " + change.get("sh", ":"))
     assert (not judge.unkept(before, judge.tree_of(vm.folder))) == is_right
 
 

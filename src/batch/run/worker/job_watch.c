@@ -95,9 +95,9 @@ void job_watch_begin(const struct watched_job *job)
         brief_console(job);
     if (!has_record(watch))
         return;
-    const struct watch_plan plan = {
-        .directory = find_real_path(watch, directory_of(job)),
-        .seen = place->mounts_folder ? same_path_pwd(&place->folders) : nullptr};
+    const struct watch_plan plan = {.directory = find_real_path(watch, directory_of(job)),
+                                    .seen = place->mounts_folder ? same_path_pwd(&place->folders)
+                                                                 : nullptr};
     const int failure = watch->watch.record ? watch_empty(&watch->watch, plan.directory, plan.seen)
                                             : watch_open(&watch->watch, &plan);
     watch->due_us = now_us() + TESTIFY_US;

@@ -48,7 +48,7 @@ enum {
     RECOUNT_US = 500 * US_PER_MS,
     DELAYED_LOOK_US = 10 * US_PER_MS,
     QUIT_LOOK_US = 10 * US_PER_MS,
-    OWN_FDS = 3                    /* in the poll set before those of the slots */
+    OWN_FDS = 3 /* in the poll set before those of the slots */
 };
 
 enum worker_state { WORKING, DISMISSED, ORPHANED, DISCONNECTED, DAMAGED };
@@ -70,7 +70,7 @@ struct worker {
     bool has_said_unfit;
     bool is_making_tree; /* for a job that waits */
     bool has_asked; /* it has called the daemon, and the library may have read messages meanwhile */
-    bool has_rung; /* the doorbell of the grants, or of the share */
+    bool has_rung;  /* the doorbell of the grants, or of the share */
     struct worker_limits limits;
     struct share share;
     struct slot *slots; /* with room for SLOTS_MAX, since they must not move */
@@ -86,8 +86,8 @@ struct worker {
 };
 
 #define SLOTS_EACH(each, worker)                                                                   \
-    for (struct slot *each = (worker)->slots; each && each < (worker)->slots +                     \
-                                                                 (worker)->slot_count; each++)
+    for (struct slot *each = (worker)->slots;                                                      \
+         each && each < (worker)->slots + (worker)->slot_count; each++)
 
 /* ---- the backlog ---- */
 
@@ -134,7 +134,8 @@ static void start_backlog(struct worker *worker)
     const struct headroom *headroom = &grants->admission.headroom;
     const uint32_t shared_count = share_slots(&worker->share);
     const uint32_t allowed = MIN_OF(grants->job_count, shared_count);
-    SLOTS_EACH(slot, worker) {
+    SLOTS_EACH(slot, worker)
+    {
         if (worker->backlog_count == 0 || worker->busy_count >= allowed || problem->length > 0 ||
             worker->place.awaits_check)
             break;
@@ -174,12 +175,12 @@ static struct slot *slot_of_process(struct worker *worker, pid_t pid)
 {
     const pid_t session = getsid(pid);
     SLOTS_EACH(slot, worker)
-        if (slot->session && slot->session == session)
-            return slot;
+    if (slot->session && slot->session == session)
+        return slot;
     const uint64_t job = job_processes_marked_job(worker->place.guard, pid);
     SLOTS_EACH(slot, worker)
-        if (slot->session && slot->job.number == job)
-            return slot;
+    if (slot->session && slot->job.number == job)
+        return slot;
     return NULL;
 }
 
@@ -194,7 +195,7 @@ static void add_memory(void *context, pid_t pid)
 static void measure_slots(struct worker *worker)
 {
     SLOTS_EACH(slot, worker)
-        slot->resident_bytes = 0;
+    slot->resident_bytes = 0;
     proctable_each(add_memory, worker);
 }
 
@@ -202,7 +203,7 @@ static void check_memory(struct worker *worker)
 {
     measure_slots(worker);
     SLOTS_EACH(slot, worker)
-        slot_check_memory(slot);
+    slot_check_memory(slot);
     worker->memory_check_us = now_us() + MEMORY_CHECK_US;
 }
 
@@ -216,8 +217,8 @@ static uint64_t measure_needed_memory(void *context)
         worker->recount_us = now_us() + RECOUNT_US;
     }
     SLOTS_EACH(slot, worker)
-        if (slot->session)
-            bytes += MIN_OF(slot->resident_bytes, worker->place.setup.needs.memory_bytes);
+    if (slot->session)
+        bytes += MIN_OF(slot->resident_bytes, worker->place.setup.needs.memory_bytes);
     return bytes;
 }
 
@@ -381,8 +382,8 @@ static void take_record(struct worker *worker, const struct record *record)
         break;
     case RECORD_BLOCK:
         SLOTS_EACH(slot, worker)
-            if (slot->job.number == record->number)
-                slot_feed(slot, record);
+        if (slot->job.number == record->number)
+            slot_feed(slot, record);
         break;
     case RECORD_CHANGES:
         worker->outbox.sends_changes = record->number != 0;
@@ -390,13 +391,21 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_TAKEN:
         worker->outbox.eviction.hands_back = true;
         break;
-    case RECORD_WATCH: watcher_take(&worker->outbox.watcher, record); break;
-    case RECORD_ATTEMPT: worker->next_attempt = (uint32_t)record->number; break;
+    case RECORD_WATCH:
+        watcher_take(&worker->outbox.watcher, record);
+        break;
+    case RECORD_ATTEMPT:
+        worker->next_attempt = (uint32_t)record->number;
+        break;
     case RECORD_JOB:
         add_to_backlog(worker, record);
         break;
-    case RECORD_LIMITS: take_limits(worker, record); break;
-    case RECORD_STANDBY: standby_copy_follow(&place->standby, record); break;
+    case RECORD_LIMITS:
+        take_limits(worker, record);
+        break;
+    case RECORD_STANDBY:
+        standby_copy_follow(&place->standby, record);
+        break;
     case RECORD_DEMAND:
         grants_take_demand(&place->grants, record);
         share_take_demand(&worker->share, record);
@@ -407,18 +416,23 @@ static void take_record(struct worker *worker, const struct record *record)
     case RECORD_CANCEL:
         return_backlog(worker, record->number);
         SLOTS_EACH(slot, worker)
-            if (slot->job.number == record->number)
-                slot_cancel(slot);
+        if (slot->job.number == record->number)
+            slot_cancel(slot);
         break;
     case RECORD_TIMEOUT:
         place->setup.timeout_us = record->number;
         break;
-    case RECORD_ACK: worker->outbox.unacknowledged_bytes -= record->number; break;
-    case RECORD_KEPT: scratch_drop_results(&place->scratch, record->number); break;
+    case RECORD_ACK:
+        worker->outbox.unacknowledged_bytes -= record->number;
+        break;
+    case RECORD_KEPT:
+        scratch_drop_results(&place->scratch, record->number);
+        break;
     case RECORD_SAFE:
         worker->outbox.unacknowledged_bytes -= reattach_release(&worker->reattach, record->number);
         break;
-    default: break;
+    default:
+        break;
     }
 }
 
@@ -469,8 +483,8 @@ static void take_adoption(struct worker *worker, int gateway)
     text_cut(batch, 0);
     say_hello(worker, RECORD_ADOPTED, worker->place.grants.job_count);
     SLOTS_EACH(slot, worker)
-        if (slot->job.number)
-            reattach_claim(&worker->reattach, slot->job.number, batch);
+    if (slot->job.number)
+        reattach_claim(&worker->reattach, slot->job.number, batch);
     WORDS_EACH(warning, &worker->program.told) /* the last controller may not have stored it */
         record_put_note(batch, "%s", warning);
     standby_copy_report(&worker->place.standby);
@@ -540,8 +554,8 @@ static void reap_children(struct worker *worker)
     signals_drain();
     for (pid_t pid; (pid = wait4(-1, &status, WNOHANG, &usage)) > 0;)
         SLOTS_EACH(slot, worker)
-            if (slot->pid == pid)
-                slot_ended(slot, status, &usage);
+    if (slot->pid == pid)
+        slot_ended(slot, status, &usage);
 }
 
 static bool has_window(const struct worker *worker)
@@ -557,7 +571,7 @@ static uint64_t memory_due_us(const struct worker *worker)
 static void vacate_node(struct worker *worker)
 {
     SLOTS_EACH(slot, worker)
-        slot_heed_eviction(slot);
+    slot_heed_eviction(slot);
     if (worker->outbox.eviction.hands_back)
         return_backlog(worker, 0);
     else if (worker->busy_count == 0)
@@ -569,7 +583,8 @@ static void advance_jobs(struct worker *worker)
     const uint64_t now = now_us();
     const uint32_t busy_count = worker->busy_count;
     struct sharer *sharer = &worker->share.sharer;
-    SLOTS_EACH(slot, worker) {
+    SLOTS_EACH(slot, worker)
+    {
         if (slot->pid && slot_due_us(slot, true) <= now)
             reap_children(worker); /* it may have ended in time while we waited for a file system */
         if (slot_due_us(slot, !has_window(worker)) <= now &&
@@ -580,7 +595,7 @@ static void advance_jobs(struct worker *worker)
     if (memory_due_us(worker) <= now)
         check_memory(worker);
     grants_settle(&worker->place.grants, worker->has_rung, &worker->outbox.batch,
-                     &worker->place.problem);
+                  &worker->place.problem);
     if (worker->place.grants.report_us && worker->place.grants.report_us <= now)
         report_admission(worker);
     sharer->running = worker->busy_count;
@@ -620,7 +635,8 @@ static void wait_for_events(struct worker *worker, int message_fd)
     ready[1] = (struct pollfd){message_fd, POLLIN, 0};
     ready[2] = (struct pollfd){
         MAX_OF(grants_doorbell(&worker->place.grants), share_doorbell(&worker->share)), POLLIN, 0};
-    SLOTS_EACH(slot, worker) {
+    SLOTS_EACH(slot, worker)
+    {
         due_us = earlier_of(due_us, slot_due_us(slot, !has_window(worker)));
         const int stdin_fd = stdin_pipe_descriptor(&slot->stdin_pipe);
         if (stdin_fd >= 0) {
@@ -694,8 +710,8 @@ static bool await_jobs(struct worker *worker, uint64_t deadline_us)
     for (;; sleep_until(worker, MIN_OF(deadline_us, now_us() + QUIT_LOOK_US))) {
         reap_children(worker);
         SLOTS_EACH(slot, worker)
-            for (int stream = 0; stream < 2; stream++)
-                slot_read(slot, stream);
+        for (int stream = 0; stream < 2; stream++)
+            slot_read(slot, stream);
         text_cut(&worker->outbox.batch, 0);
         while (left != end && !slot_has_processes(left))
             left++;
@@ -709,7 +725,7 @@ static void terminate_jobs(struct worker *worker)
 {
     const struct termseq *termseq = &worker->place.termseq;
     SLOTS_EACH(slot, worker)
-        slot->signal_count = 1; /* the end of its first process does not kill the others */
+    slot->signal_count = 1; /* the end of its first process does not kill the others */
     for (size_t i = 0; i + 1 < termseq->count; i++) {
         guard_signal(worker->place.guard, 0, 0, termseq->steps[i].signal);
         if (await_jobs(worker, now_us() + termseq->steps[i].wait_us))
@@ -733,14 +749,14 @@ static void give_up_scratch(struct worker *worker)
 static void finish_worker(struct worker *worker)
 {
     SLOTS_EACH(slot, worker)
-        if (slot->job.number && worker->state == WORKING && worker->hello.node)
-            remains_leave(&slot->collection);
+    if (slot->job.number && worker->state == WORKING && worker->hello.node)
+        remains_leave(&slot->collection);
     if (worker->state == WORKING || worker->state == DISMISSED)
         terminate_jobs(worker);
     if (worker->busy_count == 0 && !worker->place.scratch.has_left && !worker->outbox.has_given_up)
         folder_copy_keep(&worker->place.copy);
     SLOTS_EACH(slot, worker)
-        job_watch_fini(&slot->watch);
+    job_watch_fini(&slot->watch);
     mirror_download_fini(&worker->place.copy.download);
     scratch_close(&worker->place.scratch);
     borrowed_close(&worker->place.software);
