@@ -52,8 +52,9 @@ struct open_start {
 void *open_hook_attach(struct open_record *record, const char *record_path, const char *directory,
                        struct open_start *start);
 
-/* Leaves this thread's further calls out of the record, except for the programs that it starts. */
-void open_hook_pause(void);
+/* While it |is_paused|, this thread's calls are left out of the record, except for the programs
+ * that it starts. Returns the old state. */
+bool open_hook_pause(bool is_paused);
 
 /* The helper. It takes the words behind its option, and returns only after a failure. */
 int open_hook_main(char **words);

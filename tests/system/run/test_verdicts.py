@@ -97,6 +97,11 @@ def test_only_a_run_with_other_computers_is_watched(vm, north):
     vm.sh("pvm run -j 1 --shell 'echo ${PVMFOLDEROPENS:+watched} #' ::: $(seq 9)", 9 * "watched\n")
 
 
+@pytest.mark.parametrize("inner", ["run --once echo 1", "-np 1 echo 1"])
+def test_a_job_may_start_pvm_itself(vm, north, inner):
+    vm.sh(f"{AWAY} -S north --once --shell 'pvm {inner}'", "1\n")
+
+
 def test_the_verdict_does_not_wait_for_a_long_job(vm, north):
     vm.sh(f"{AWAY} -S north --once --shell 'k=$(cat ~/data/k); sleep 3600'", "", 255, "data/k")
 

@@ -59,7 +59,7 @@ static const char *value_of(const char *name)
 static void load_init(struct load *load, char **words)
 {
     const char *at = words[0];
-    open_hook_pause(); /* the search for libraries is ours, and not the job's */
+    open_hook_pause(true); /* the search for libraries is ours, and not the job's */
     *load = (struct load){.settings = words[0], .library_path = value_of("LD_LIBRARY_PATH")};
     for (size_t i = 0; i < LOAD_PARTS; i++) {
         const size_t length = strcspn(at, "\t");

@@ -7,6 +7,7 @@
 #include "os/spawn.h"
 #include "run/verdict/ownership.h"
 #include "system/file.h"
+#include "system/open_hook.h"
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -89,8 +90,10 @@ void briefing_list_entries(struct brief *brief)
     strbuf_fini(&patterns);
 }
 
+/* The run may be inside a watched job, which has no use for what is listed here. */
 void briefing_make(struct brief *brief, const struct judge_plan *plan)
 {
+    const bool was_paused = open_hook_pause(true);
     const char *search = getenv("PATH");
     char python[PATH_BYTES];
     *brief = (struct brief){.work = plan->work,
@@ -108,4 +111,5 @@ void briefing_make(struct brief *brief, const struct judge_plan *plan)
     add_tops(brief, strbuf_text(&brief->home));
     if (plan->is_detached)
         briefing_list_entries(brief);
+    open_hook_pause(was_paused);
 }

@@ -18,12 +18,11 @@ enum { EXIT_CANNOT_RUN = 126, EXIT_NOT_FOUND };
 
 const bool open_hook_exists = true;
 
-void open_hook_pause(void)
+bool open_hook_pause(bool is_paused)
 {
     bool (*set_pause)(bool);
     *(void **)&set_pause = dlsym(RTLD_DEFAULT, OPEN_HOOK_PAUSE);
-    if (set_pause)
-        set_pause(true);
+    return set_pause && set_pause(is_paused);
 }
 
 /* With --same-path the program's path may be valid only where it will run. */

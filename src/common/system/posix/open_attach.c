@@ -11,8 +11,9 @@ void *open_hook_attach(struct open_record *record, const char *record_path, cons
     return nullptr;
 }
 
-void open_hook_pause(void)
+bool open_hook_pause(bool is_paused)
 {
+    return false;
 }
 
 int open_hook_main(char **words)
