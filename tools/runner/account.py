@@ -119,6 +119,15 @@ def free_uid(stack: contextlib.ExitStack) -> int:
     raise OSError("no free user id")
 
 
+def lend_fuse(folder: pathlib.Path, uid: int) -> None:
+    """Distributions open /dev/fuse to all users by udev, which a minimal system lacks."""
+    with contextlib.suppress(OSError):
+        os.mknod(folder / "fuse", stat.S_IFCHR | 0o600, os.stat("/dev/fuse").st_rdev)
+        os.chown(folder / "fuse", uid, uid)
+        os.close(os.open(folder / "fuse", os.O_RDWR))
+        mount(folder / "fuse", "/dev/fuse", MS_BIND)
+
+
 def make_user(stack: contextlib.ExitStack, folder: pathlib.Path, trees: list[pathlib.Path]) -> int:
     call("unshare", CLONE_NEWNS)
     mount("none", "/", MS_REC | MS_SLAVE)
@@ -129,6 +138,7 @@ def make_user(stack: contextlib.ExitStack, folder: pathlib.Path, trees: list[pat
         others = [other for other in lines if not other.startswith(NAME + ":")]
         (folder / name).write_text("\n".join([*others, line, ""]))
         mount(folder / name, f"/etc/{name}", MS_BIND)
+    lend_fuse(folder, uid)
     open_ways(trees)
     return pwd.getpwuid(uid).pw_uid
 

@@ -210,6 +210,16 @@ def test_links_into_etc_lead_to_her_settings_but_not_to_her_accounts(vm, north):
         vm.sh(f"{RUN} --once 'tac /dev/null; ./job'", file.read() + "1\n")
 
 
+def test_her_settings_fill_the_gaps_of_the_hosts_etc(vm, north):
+    etc = north.tmp.parent / "etc"
+    vm.sh(f"mkdir {etc} && cp -a /etc/passwd /etc/group /etc/ld.so.cache /etc/alternatives {etc}")
+    write(etc / "issue", "north's\n")
+    north.as_root(f"cp /etc/hosts {etc}; mount --bind {etc} /etc")
+    vm.write("job", "#!/bin/sh\ncat /etc/issue /etc/debian_version; ! test -e /etc/fstab\n")
+    with open("/etc/debian_version") as file:
+        vm.sh(f"{RUN} --software mine --once ./job", "north's\n" + file.read())
+
+
 def test_all_ranks_of_a_host_share_one_namespace(vm, north):
     conda(vm, names="readlink /proc/self/ns/user /proc/self/ns/mnt")
     vm.sh("pvm mpirun --host north:3 -n 3 names | sort -u | wc -l", "2\n")
@@ -311,9 +321,10 @@ def test_a_host_without_pvm_and_libfuse_runs_her_ranks(vm, north, is_older):
     systems.without_library(north, vm.build.bin / "pvm-fs", next(
         name for name in systems.libraries_of(vm.build.bin / "pvm-fs") if "fuse" in name))
     north.as_root(f"mount -t tmpfs none {vm.build.bin.parent}")
+    del vm.env["PVM_DPATH"]
     hide_tac(north)
     vm.write("job", "#!/bin/sh\necho $LD_LIBRARY_PATH | cut -d: -f1\n")
-    vm.sh(f"{RANKS} tac {LICENCES}/BSD", licence_backwards(), err="")
+    vm.sh(f"{RANKS} tac {LICENCES}/BSD", licence_backwards())
     vm.sh(f"{RANKS} --software mine ./job", f"{vm.build.bin.parent}/lib/pvm3/mpi\n")
 
 
@@ -330,6 +341,7 @@ def test_an_account_from_a_directory_service_keeps_its_name(vm, north):
     """)
     library = north.home / "service.so"
     vm.sh(f"cc -shared -fPIC service.c -o {library}")
-    north.as_root(f"mount --bind {north.write('passwd', 'nobody:x:65534:1::/:/bin/sh')} /etc/passwd")
+    accounts = north.write("passwd", "nobody:x:65534:1::/:/bin/sh")
+    north.as_root(f"mount --bind {accounts} /etc/passwd")
     north.at_login(f"export LD_PRELOAD={library}")
     vm.sh(f"{RUN} --software mine --once env -u LD_PRELOAD id -un", "ann\n")

@@ -76,6 +76,9 @@ static void mount_system(const struct anchor *anchor, struct strbuf *error)
         if (!is_linked)
             mount_at(path_format(source, "%s%s", anchor->top, root), root, error);
     }
+    if (error->length == 0)
+        (void)private_mount_complete(SETTINGS_ROOT,
+                                     path_format(source, "%s" SETTINGS_ROOT, anchor->top), error);
     cover_file(path_format(source, "%s" SETTINGS_LOADER_CACHE, anchor->top), SETTINGS_LOADER_CACHE,
                error);
     cover_file(path_format(source, "%s/passwd", anchor->directory), SETTINGS_ROOT "/passwd", error);

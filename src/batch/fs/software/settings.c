@@ -19,7 +19,7 @@ static const char *const *const of_machine = NAMES(
     "host*", "resolv*", "network*", "NetworkManager", "netplan", "wireguard", "openvpn",
     /* the system */
     "machine-id", "localtime", "timezone", "*tab", "environment", "ld.so.preload", "systemd",
-    "udev", "modprobe.d", "slurm*");
+    "udev", "modprobe.d", "slurm*", "nologin", "profile*", "bash*");
 
 bool settings_are_of_software(const char *path)
 {

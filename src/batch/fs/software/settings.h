@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Her /etc, as far as her software needs it. A host keeps its own /etc, and sees hers only behind
- * the links that lead there from her /usr. No I/O. */
+/* Her /etc, as far as her software needs it. A host keeps its own /etc. It sees hers behind the
+ * links that lead there from her /usr, and under the names that its own lacks. No I/O. */
 #ifndef FS_SOFTWARE_SETTINGS_H
 #define FS_SOFTWARE_SETTINGS_H
 

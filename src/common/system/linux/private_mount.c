@@ -5,6 +5,7 @@
 
 #include "base/each.h"
 #include "system/descriptors.h"
+#include "system/file.h"
 #include "system/filesystem.h"
 #include "system/linux/text_file.h"
 #include "system/proctable.h"
@@ -359,6 +360,28 @@ int private_mount_add(const struct private_mount *wish, struct strbuf *error)
     for (const char *const *path = wish->paths; status == 0 && *path; path++)
         status = mount_at(wish, *path, error);
     return status;
+}
+
+/* The link fails where the replica has that name already. */
+static void link_entry(void *folder, const char *path, const char *name, const struct stat *status)
+{
+    char link[PATH_MAX];
+    str_format(link, sizeof(link), "%s/%s", (const char *)folder, name);
+    (void)!symlink(path, link);
+}
+
+int private_mount_complete(const char *folder, const char *other, struct strbuf *error)
+{
+    struct gap none = {.name = ""};
+    str_copy(none.above, sizeof(none.above), folder);
+    if (mount_replica(&none) == 0) {
+        file_each(other, link_entry, none.above);
+        if (make_read_only(folder) == 0)
+            return 0;
+    }
+    strbuf_addf(error, "nothing can be mounted at %s (%s); check its mode there", folder,
+                strerror(errno));
+    return -1;
 }
 
 int private_mount_make(const struct private_mount *wish, struct strbuf *error)

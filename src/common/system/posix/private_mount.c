@@ -15,6 +15,11 @@ int private_mount_add(const struct private_mount *wish, struct strbuf *error)
     return private_mount_enter(error);
 }
 
+int private_mount_complete(const char *folder, const char *other, struct strbuf *error)
+{
+    return private_mount_enter(error);
+}
+
 int private_mount_make(const struct private_mount *wish, struct strbuf *error)
 {
     return private_mount_enter(error);
