@@ -236,6 +236,13 @@ static void refuse_behind_home(struct search *search, const char *name)
     globfree(&found);
 }
 
+static const char *skip_working_directory(const char *word)
+{
+    if (str_has_prefix(word, "$PWD/"))
+        return word + strlen("$PWD/");
+    return str_has_prefix(word, "${PWD}/") ? word + strlen("${PWD}/") : word;
+}
+
 /* A link that stays in the folder is a link in the copy too. So the way to a file is compared as
  * far as the first such link, and the file under its real name. */
 static void compare_word(struct search *search, const char *word)
@@ -243,7 +250,7 @@ static void compare_word(struct search *search, const char *word)
     const struct plan *plan = search->plan;
     const size_t length = strlen(plan->folders.text);
     char name[PATH_BYTES], real[PATH_BYTES];
-    if (!named_files_in_folder(&plan->folders, word, name) ||
+    if (!named_files_in_folder(&plan->folders, skip_working_directory(word), name) ||
         str_equal(word, strbuf_text(&plan->program)))
         return;
     const bool is_inside = realpath(name, real) && path_lies_in(real, plan->folders.text);
