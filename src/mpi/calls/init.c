@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The beginning and the end of MPI. */
+#include "base/each.h"
+#include "base/mem.h"
 #include "calls/api.h"
 #include "calls/arguments.h"
 #include "calls/commits.h"
@@ -16,6 +18,7 @@
 #include "runtime/service.h"
 #include "runtime/world.h"
 #include "system/target.h"
+#include "window/win.h"
 
 #include <pthread.h>
 
@@ -51,12 +54,38 @@ int api_init(int *argc, char ***argv)
     return api_init_thread(argc, argv, MPI_THREAD_SINGLE, &provided);
 }
 
+static bool spans_worlds(const struct win *win)
+{
+    ARRAY_EACH(member, win->comm->group->members, win_size(win)) {
+        if (*member >= world.size)
+            return true;
+    }
+    return false;
+}
+
+/* The ranks of another world may use a window that was never freed, until they finalise too. The
+ * barriers run together, because each rank lists its windows in another order. */
+static int await_other_worlds(void)
+{
+    struct request **barriers = (struct request **)world_calloc(wins.count + 1, sizeof(*barriers));
+    int count = 0, error = MPI_SUCCESS;
+    MAP_EACH(struct win, win, &wins) {
+        if (!error && spans_worlds(win))
+            error = api_ibarrier(win->comm, &barriers[count++]);
+    }
+    if (!error)
+        error = api_waitall(count, barriers, MPI_STATUSES_IGNORE);
+    mem_free((void *)barriers);
+    return error;
+}
+
 /* The barrier keeps this rank until the others have received all that it has only offered. */
 int api_finalize(void)
 {
     TRY(attributes_delete(&comm_self.object, &comm_self.attributes));
     TRY(attributes_delete(&comm_world.object, &comm_world.attributes));
     library.call = "MPI_Finalize";
+    TRY(await_other_worlds());
     connections_close();
     TRY(api_barrier(&comm_world));
     background_stop();

@@ -121,6 +121,24 @@ static void merged(void)
         printf("%d near\n", other);
 }
 
+/* The child reads a window that is never freed, when its parent has had time to finalise. */
+static void unfreed(void)
+{
+    static int cell = 7;
+    int fetched = 0;
+    MPI_Comm all;
+    MPI_Win win;
+    MPI_Intercomm_merge(family(1), parent != MPI_COMM_NULL, &all);
+    MPI_Win_create(&cell, sizeof(cell), 1, MPI_INFO_NULL, all, &win);
+    if (parent == MPI_COMM_NULL)
+        return;
+    usleep(200000);
+    MPI_Win_lock(MPI_LOCK_SHARED, 0, 0, win);
+    MPI_Get(&fetched, 1, MPI_INT, 0, 0, 1, MPI_INT, win);
+    MPI_Win_unlock(0, win);
+    EXPECT(fetched == 7);
+}
+
 /* The worlds end without a disconnect, while messages wait for their receives. */
 static void parting(void)
 {
@@ -346,11 +364,11 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"where", where},     {"multiple", multiple},  {"merged", merged},
-                 {"parting", parting}, {"threads", threads},    {"fail", fail},
-                 {"stale", stale},     {"server", server},      {"client", client},
-                 {"cousins", cousins}, {"mistakes", mistakes},  {"absolute", absolute},
-                 {"join", join},       {"impatient", impatient}};
+    } cases[] = {{"where", where},     {"multiple", multiple},   {"merged", merged},
+                 {"parting", parting}, {"threads", threads},     {"fail", fail},
+                 {"stale", stale},     {"server", server},       {"client", client},
+                 {"cousins", cousins}, {"mistakes", mistakes},   {"absolute", absolute},
+                 {"join", join},       {"impatient", impatient}, {"unfreed", unfreed}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);

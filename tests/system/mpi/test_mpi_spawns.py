@@ -112,7 +112,7 @@ def test_worlds_share_communicators_files_and_memory(user, options, near):
     user.sh(f"{start} multiple && {start} merged && wc -c <numbers", out=f"{near} near\n16\n")
 
 
-@pytest.mark.parametrize("case", ["parting", "threads", "cousins"])
+@pytest.mark.parametrize("case", ["parting", "threads", "cousins", "unfreed"])
 def test_a_single_rank_spawns(user, case):
     user.sh(f"pvm mpirun -n 1 ./spawns {case}", err="")
 
