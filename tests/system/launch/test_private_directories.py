@@ -2,6 +2,7 @@
 """`pvm -np` without --copy-folder, on hosts that do not share the user's directory."""
 import pytest
 
+import fakessh
 import pvmtest
 
 pytestmark = pytest.mark.faults
@@ -87,6 +88,20 @@ def test_files_from_outside_are_lent_to_the_host(vm, north):
     assert vm.sh(f"{THERE} --read-only ~/data/k ./job", out="1\n").err == ""
     assert vm.sh(f"{THERE} cat ../beside", out="2\n").err == ""
     assert not (north.home / "data/k").exists()
+
+
+def test_read_only_data_covers_the_version_of_the_host(vm, north):
+    if not fakessh.has_namespaces():
+        pytest.skip("no user namespaces")
+    vm.sh("mkdir ~/data; echo new >~/data/k")
+    (north.home / "data").mkdir()
+    (north.home / "data/k").write_text("older\n")
+    vm.write("job", "#!/bin/sh\ncat ~/data/k; readlink /proc/self/ns/user >ns$PVM_INDEX\n"
+                    "until test -s ns0 -a -s ns1; do sleep 0.01; done\n")
+    vm.sh("pvm -np 2 -S north --no-local ./job", status=1, err="--read-only ~/data/k")
+    vm.sh("rm -f ns?; pvm -np 2 -S north --no-local --read-only ~/data ./job && cmp ns0 ns1",
+          out="new\nnew\n")
+    assert (north.home / "data/k").read_text() == "older\n"
 
 
 @pytest.mark.full

@@ -57,7 +57,7 @@ LINES = [
         script t 'cat ../d/f'; pvm mpirun --host north --read-only ../d ./t; lent""",
      "a\n" * 8 + "b\n" * 3, 0, QUIET),
     ("""echo new >../f; there; echo older >~/north$UP/f
-        NP --read-only $UP/f cat $UP/f || echo no""", "no\n", 0, "remove that file there"),
+        NP --read-only $UP/f cat $UP/f; cat ~/north$UP/f""", "new\nnew\nolder\n", 0, QUIET),
     # The directory itself, by its absolute path.
     ("""echo a >in; RUN cp $PWD/in {} ::: $PWD/1; echo $PWD/2 | RUN cp in; cat 1 2
         RUN 'echo {} | grep -c ^$(pwd -P)' ::: $PWD/in; lent""", "a\na\n1\n", 0, QUIET),

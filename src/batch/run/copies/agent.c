@@ -39,11 +39,11 @@ struct agent {
     struct borrowed software;
     bool has_told_fault;
     struct strbuf brief;
-    struct strbuf inside;     /* COPY_INSIDE */
-    struct strbuf shared;     /* word list, for the scene */
-    struct strbuf command;    /* the arguments as one text */
-    char project[PATH_BYTES]; /* the host's own version of the folder */
-    uint64_t asked_us;        /* of the last COPY_REPORT */
+    struct strbuf inside;        /* COPY_INSIDE */
+    struct strbuf shared, shown; /* word lists, for the scene */
+    struct strbuf command;       /* the arguments as one text */
+    char project[PATH_BYTES];    /* the host's own version of the folder */
+    uint64_t asked_us;           /* of the last COPY_REPORT */
     struct sender sender;
     struct held_files held;
     struct first_change first_change;
@@ -101,6 +101,8 @@ static void open_site(struct agent *agent, enum scene_kind kind, const char *dir
         .shared = &agent->shared,
         .software = &agent->software.roots,
         .programs = &agent->place.programs,
+        .shown = &agent->shown,
+        .shadow = agent->place.outside.shadow,
         .returns_neighbours = kind != SCENE_SHARED && !site->plan.has_same_path,
         .command = strbuf_text(&agent->command)};
     const int error = site_open(site, directory);
@@ -186,7 +188,6 @@ static void make_scratch(struct workplace *place)
     strbuf_fini(&refusals);
 }
 
-/* Tasks get no private mounts, which would keep them from each other's memory. */
 static void take_outside(struct agent *agent, const struct record *record)
 {
     struct workplace *place = &agent->place;
@@ -195,13 +196,16 @@ static void take_outside(struct agent *agent, const struct record *record)
         (void)!chdir(agent->source); /* for ../NAME */
     else if (!*agent->scratch_path)
         make_scratch(place);
-    place->outside.mounting = MOUNTS_FAIL;
     if (record->type == RECORD_FILE_DATA)
         copy_put(place->batch, RECORD_ACK, rd_left(&record->body), "");
-    if (record->type == RECORD_OUTSIDE)
-        outside_places_take(&place->outside, scratch, record, place->batch);
-    else
+    if (record->type != RECORD_OUTSIDE) {
         scratch_take(scratch, record);
+        return;
+    }
+    outside_places_take(&place->outside, scratch, record, place->batch);
+    outside_places_publish(&place->outside, part_software_key(&agent->address), &place->problem);
+    text_cut(&agent->shown, 0);
+    outside_places_list_mounts(&place->outside, 0, &agent->shown);
 }
 
 static void take_folder(struct agent *agent, const struct record *record)
@@ -500,6 +504,7 @@ int agent_serve(int service)
     mirror_download_fini(&place->copy.download);
     site_close(&agent.site);
     borrowed_close(&agent.software);
+    outside_places_withdraw(&place->outside);
     scratch_close(&place->scratch);
     if (*agent.scratch_path && !must_stay(&agent))
         scratch_remove(agent.scratch_path);

@@ -361,6 +361,8 @@ static void prepare_task(struct entry *entry, char **command)
 {
     if (borrowed_join(&entry->software, &entry->error) < 0)
         return;
+    if (outside_places_join(part_software_key(&entry->address), &entry->error) < 0)
+        return;
     choose_command(&entry->software, command);
     choose_mounts(entry);
     unsetenv(OPEN_RECORD_VARIABLE);

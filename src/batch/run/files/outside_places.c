@@ -6,9 +6,11 @@
 #include "run/files/named_files.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
+#include "system/file.h"
 #include "system/private_mount.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -231,20 +233,26 @@ bool outside_places_have_mounts(const struct outside_places *places, uint64_t jo
 }
 
 /* A file that has vanished on the user's computer has not come. */
-int outside_places_enter(const struct outside_places *places, uint64_t job, struct strbuf *error)
+static int mount_shadow(const char *shadow, const struct strbuf *paths, bool joins,
+                        struct strbuf *error)
 {
     char source[PATH_BYTES];
-    struct strbuf paths = {};
-    int status = 0;
-    outside_places_list_mounts(places, job, &paths);
-    WORDS_EACH(path, &paths) {
-        const struct private_mount wish = {
-            .folder = path_format(source, "%s%s", places->shadow, path),
-            .paths = (const char *const[]){path, nullptr},
-            .is_read_only = true};
-        if (status == 0 && file_mode(source))
-            status = private_mount_make(&wish, error);
+    WORDS_EACH(path, paths) {
+        const struct private_mount wish = {.folder = path_format(source, "%s%s", shadow, path),
+                                           .paths = (const char *const[]){path, nullptr},
+                                           .joins = joins,
+                                           .is_read_only = true};
+        if (file_mode(source) && private_mount_make(&wish, error) < 0)
+            return -1;
     }
+    return 0;
+}
+
+int outside_places_enter(const struct outside_places *places, uint64_t job, struct strbuf *error)
+{
+    struct strbuf paths = {};
+    outside_places_list_mounts(places, job, &paths);
+    const int status = mount_shadow(places->shadow, &paths, false, error);
     strbuf_fini(&paths);
     return status;
 }
@@ -260,4 +268,47 @@ void outside_places_release(struct outside_places *places, uint64_t job)
 void outside_places_begin_anew(struct outside_places *places)
 {
     map_fini(&places->awaited);
+}
+
+/* ---- tasks ---- */
+
+static bool locate_note(uint64_t key, char path[PATH_BYTES])
+{
+    char machines[PATH_BYTES];
+    return machines_folder(machines) && *path_format(path, "%s/.shadow-%016" PRIx64, machines, key);
+}
+
+/* The note is a word list: the shadow, and then the paths. */
+void outside_places_publish(struct outside_places *places, uint64_t key, struct strbuf *error)
+{
+    struct strbuf words = {};
+    if (!outside_places_have_mounts(places, 0))
+        return;
+    words_add(&words, places->shadow);
+    outside_places_list_mounts(places, 0, &words);
+    if (!locate_note(key, places->note) ||
+        file_replace(places->note, words.text, words.length, 0) < 0)
+        fail_to_write(error, places->note);
+    strbuf_fini(&words);
+}
+
+void outside_places_withdraw(struct outside_places *places)
+{
+    if (*places->note)
+        unlink(places->note);
+}
+
+int outside_places_join(uint64_t key, struct strbuf *error)
+{
+    char note[PATH_BYTES], shadow[PATH_BYTES], here[PATH_BYTES] = "/";
+    struct strbuf words = {};
+    if (!locate_note(key, note) || file_read(note, SIZE_MAX, &words) != 0)
+        return 0;
+    str_copy(shadow, sizeof(shadow), strbuf_text(&words));
+    text_drop(&words, strlen(shadow) + 1);
+    (void)!getcwd(here, sizeof(here));
+    const int status = mount_shadow(shadow, &words, true, error);
+    (void)!chdir(here);
+    strbuf_fini(&words);
+    return status;
 }

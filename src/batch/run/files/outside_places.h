@@ -22,6 +22,7 @@ struct outside_places {
     struct map awaited; /* a job -> the number of its wishes that are open */
     struct map mounts;  /* a job -> struct strbuf, the word list of the paths that it covers */
     char shadow[PATH_BYTES];
+    char note[PATH_BYTES]; /* of outside_places_publish() */
     enum { MOUNTS_UNTRIED, MOUNTS_WORK, MOUNTS_FAIL } mounting;
 };
 
@@ -41,5 +42,13 @@ int outside_places_enter(const struct outside_places *places, uint64_t job, stru
 void outside_places_release(struct outside_places *places, uint64_t job);
 /* A new controller will answer no earlier wish. */
 void outside_places_begin_anew(struct outside_places *places);
+
+/* Tasks are no children of their agent. It leaves the mounts of job 0 in a note with |key|, and
+ * withdraws that at its end. */
+void outside_places_publish(struct outside_places *places, uint64_t key, struct strbuf *error);
+void outside_places_withdraw(struct outside_places *places);
+/* As outside_places_enter(), for a task. It keeps its working directory, and shares a user
+ * namespace with its siblings, so that they reach each other's memory. */
+int outside_places_join(uint64_t key, struct strbuf *error);
 
 #endif

@@ -8,13 +8,12 @@
 #include <string.h>
 
 /* F is the file, H the host and D the detail; I is the fact's own detail. Of the remedies, S sends
- * a file from outside and U updates it, C copies the directory and N renews the copy, P and A waive
- * the rule for the file and for all, W chooses the host's own directory, and R brings a result
- * back. */
+ * a file from outside, C copies the directory and N renews the copy, P and A waive the rule for the
+ * file and for all, W chooses the host's own directory, and R brings a result back. */
 static const char *const patterns[] = {
-    [FAULT_DIFFERS] = "used %F on %H, which differs from yours; %U, or let each host use its own "
+    [FAULT_DIFFERS] = "used %F on %H, which differs from yours; %S, or let each host use its own "
                       "with %P",
-    [FAULT_UNCOMPARED] = "used %F on %H, which could not be compared with yours; %U, or let each "
+    [FAULT_UNCOMPARED] = "used %F on %H, which could not be compared with yours; %S, or let each "
                          "host use its own with %P",
     [FAULT_MISSING] = "looked for %F, which you have and %H lacks; %S, or do without it with %P",
     [FAULT_MISSING_SECRET] = "looked for %F, which you have and %H lacks; PVM sends no secret, so "
@@ -26,7 +25,7 @@ static const char *const patterns[] = {
                                      "directory and use a relative path, or do without it with %P",
     [FAULT_LISTING_LACKS] = "listed %F on %H, where it lacks your %D; %S, or let each host use its "
                             "own with %P",
-    [FAULT_LISTING_HAS] = "listed %F on %H, where it has %D and yours does not; %U, or let each "
+    [FAULT_LISTING_HAS] = "listed %F on %H, where it has %D and yours does not; %S, or let each "
                           "host use its own with %P",
     [FAULT_PACKAGE] = "imported %I on %H, but you have %D; install the same version there, or "
                       "accept the difference with %P",
@@ -101,13 +100,11 @@ static void add_remedy(const struct brief *brief, const struct fact *fact, char 
 {
     const bool is_python = brief->work == WORK_CALLS;
     char package[PATH_BYTES];
-    if (strchr("SUR", letter) && brief_has_in_project(brief, fact->path)) {
+    if (strchr("SR", letter) && brief_has_in_project(brief, fact->path)) {
         text_addf(text, "%s", same_path_remedy(brief));
-    } else if (letter == 'U' && brief->work != WORK_JOBS) {
-        text_addf(text, "bring that host's up to date");
     } else if (letter == 'C' && (brief_has_in_project(brief, fact->path) || *file == '.')) {
         text_addf(text, "%s", copy_remedy(brief));
-    } else if (strchr("SUC", letter)) {
+    } else if (strchr("SC", letter)) {
         text_addf(text, "send yours with ");
         add_option(brief, "--read-only", "read_only", file, text);
     } else if (letter == 'R' && brief->work == WORK_JOBS) {
