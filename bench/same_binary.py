@@ -107,7 +107,8 @@ def links_of(measure: Measure) -> network.Links:
 @contextlib.contextmanager
 def on_one_host(player: Any) -> network.Launch:
     if player.name != OURS:
-        yield player.mpirun(["pin=spread"]), dict(os.environ)
+        # With its default for windows, Open MPI 4.1 crashes in MPI_Compare_and_swap.
+        yield player.mpirun(["pin=spread"]), dict(os.environ, OMPI_MCA_osc="sm")
         return
     with pvmtest.Machine(player.build) as machine:
         yield [str(player.build.pvm), "mpirun", "-n", "2"], machine.env
