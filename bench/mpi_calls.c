@@ -286,6 +286,8 @@ static void open_file(struct work *work, bool is_interleaved)
     write_together(work, 0);
 }
 
+/* The analyzer does not follow a request from one of these functions to another.
+ * NOLINTBEGIN(clang-analyzer-optin.mpi.MPI-Checker) */
 static void provide(struct work *work, enum need need)
 {
     static char room[LONG_BYTES];
@@ -314,7 +316,6 @@ static void give_up(struct work *work, enum need need)
         MPI_File_close(&work->file);
     if (need == LONG_RECEIVE) {
         MPI_Cancel(&work->long_receive);
-        /* NOLINTNEXTLINE(clang-analyzer-optin.mpi.MPI-Checker): provide() has started it */
         MPI_Wait(&work->long_receive, MPI_STATUS_IGNORE);
     }
 }
@@ -336,6 +337,7 @@ static void measure(const struct call *call, const char *word, double ms)
     free(work.in);
     free(work.out);
 }
+/* NOLINTEND(clang-analyzer-optin.mpi.MPI-Checker) */
 
 static const struct call *find_call(const char *word)
 {

@@ -75,11 +75,12 @@ FEATURES: dict[str, tuple[str, float | None, float | None]] = {
     f"maxloc:{MIB}": ("allreduce of 1 MiB with MPI_MAXLOC", 0.9, None),
     "reduce_scatter:8": ("reduce-scatter of 8 B", 0.9, 0.9),
     "allgather:8": ("allgather of 8 B", 0.9, 0.9),
+    "beside:8": ("a message of 8 B while a long receive is posted", 0.9, 1.1),
+    # The first file starts the service thread, which stays, so rows of messages come before it.
     f"write:{16 * MIB}": ("MPI-IO, a collective write of 16 MiB", 1.1, None),
     "read:64": ("MPI-IO, a read of 64 B", 1.1, None),
     "write_pieces:1280000": ("MPI-IO, writing 20,000 interleaved pieces", 0.2, 0.2),
     "read_pieces:1280000": ("MPI-IO, reading them", 1.1, None),
-    "beside:8": ("a message of 8 B while a long receive is posted", 0.9, 1.1),
     **{f"{call}:{size}": (f"window, {call.replace('_', ' ')} of {size_name(size)}", 1,
                           1 if size < KIB else None)
        for call in ("put", "get", "accumulate") for size in (8, 128 * KIB)},
