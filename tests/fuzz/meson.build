@@ -44,6 +44,9 @@ if is_variable('run_dep')
                 'journal': [runs_dep, [], [], '20000'],
                 'journal_index': [runs_dep, [], [], '20000']}
 endif
+if is_variable('fs_dep')
+  harnesses += {'directory': [fs_dep, [], [], '20000']}
+endif
 replay_main = static_library('replay', 'replay.c', c_args: os_args, include_directories: fuzz_inc,
                              dependencies: base_dep)
 foreach name, parts : harnesses

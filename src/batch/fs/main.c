@@ -4,8 +4,11 @@
 #include "base/each.h"
 #include "base/software.h"
 #include "base/version.h"
+#include "fs/directory/agent.h"
+#include "fs/directory/server.h"
 #include "fs/software/agent.h"
 #include "fs/software/server.h"
+#include "run/protocol/shared_mount.h"
 #include "run/software/borrowed.h"
 
 #include <stdio.h>
@@ -26,6 +29,8 @@ static const struct role {
     {SOFTWARE_TRIAL_OPTION, 1, software_trial_main},
     {SOFTWARE_AGENT_OPTION, 1, software_agent_main},
     {SOFTWARE_SERVER_OPTION, 1, software_server_main},
+    {DIRECTORY_AGENT_OPTION, MOUNT_WORDS, directory_agent_main},
+    {DIRECTORY_SERVER_OPTION, MOUNT_SERVER_WORDS, directory_server_main},
 };
 
 int main(int argc, char **argv)

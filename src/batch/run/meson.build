@@ -29,7 +29,7 @@ if have_os
     'options/shell.c', 'options/placeholders.c', 'options/template.c', 'options/variables.c',
     'protocol/block.c', 'protocol/channel.c', 'protocol/display.c', 'protocol/machine.c',
     'protocol/copy_records.c', 'protocol/live_run.c', 'protocol/protocol.c', 'protocol/records.c',
-    'protocol/fs_child.c', 'protocol/used_files.c',
+    'protocol/fs_child.c', 'protocol/shared_mount.c', 'protocol/used_files.c',
     'mirror/chunker.c', 'mirror/download.c', 'mirror/hashing.c', 'mirror/incoming.c',
     'mirror/messages.c', 'mirror/mirror.c', 'mirror/pair_table.c', 'mirror/progress.c',
     'mirror/spares.c', 'mirror/turn.c', 'mirror/upload.c',

@@ -20,9 +20,9 @@ static const char *next_word(const char *word)
 void folder_address_format(const struct folder_address *address, struct strbuf *value)
 {
     const struct strbuf *names = &address->names;
-    strbuf_addf(value, "%d %" PRIu64 " %d %d %d %d %s" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR,
+    strbuf_addf(value, "%d %" PRIu64 " %d %d %d %d %d %s" SEPARATOR "%s" SEPARATOR "%s" SEPARATOR,
                 address->tid, address->job, address->has_same_path, address->is_copy,
-                address->is_named_only, (int)address->watching,
+                address->is_named_only, address->is_shared, (int)address->watching,
                 address->software ? address->software : "", address->mark, address->source);
     for (const char *name = names->text; name < names->text + names->length; name = next_word(name))
         strbuf_addf(value, "%s" SEPARATOR, name);
@@ -45,6 +45,7 @@ bool folder_address_parse(struct folder_address *address, const char *value)
     address->has_same_path = strtol(at, &at, 10) != 0;
     address->is_copy = strtol(at, &at, 10) != 0;
     address->is_named_only = strtol(at, &at, 10) != 0;
+    address->is_shared = strtol(at, &at, 10) != 0;
     address->watching = (enum folder_watching)strtol(at, &at, 10);
     address->software = at + strspn(at, " ");
     return *address->source == '/' && *address->names.text == '/';

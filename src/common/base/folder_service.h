@@ -13,6 +13,8 @@
  *     --named-only        a copy has only the files that the ARGUMENTs name; see below
  *     --same-path         the copies appear at the folder's own path
  *     --read-only PATH    the copies share these data with the mirror of their host
+ *     --share HOST        only HOST has the folder or a copy, and the other hosts mount that
+ *     --since TIME        with it: when the launch began, in microseconds since 1970
  *     --all-copy          hosts that see the folder get a copy too
  *     --leave-out PREFIX  files whose paths begin so are not copied
  *     --any-size          the targets of links are listed at once, however large they are
@@ -121,6 +123,7 @@ enum folder_answer {
     FOLDER_SEEN = 'K',
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
+    FOLDER_LOST = 'L',    /* a message: tasks have lost the directory of --share */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
     FOLDER_PIECE = 'P',   /* the name of a file that lacks what another host has written to it */
     FOLDER_CLASH = 'C',   /* a pair: another computer has changed it too, before this sync */
@@ -135,6 +138,7 @@ struct folder_address {
     uint64_t job; /* 0 = none */
     bool has_same_path;
     bool is_named_only;
+    bool is_shared; /* --share */
     enum folder_watching watching;
     bool is_copy;         /* the offered folder is a job's copy of the user's */
     const char *mark;     /* of the folder that the service offers: system/folder_mark.h */

@@ -9,10 +9,15 @@
 
 enum fuse_device_flags { FUSE_DEVICE_READ_ONLY = 1, FUSE_DEVICE_CHECKS_MODES = 2 };
 
+/* After the kernel has refused a shared map, PVM's recorder sends one of these by ioctl(2). If that
+ * succeeds, the file stays as it is, so a private map will do. */
+enum { FUSE_DEVICE_MAP_TO_READ = 0x70e0, FUSE_DEVICE_MAP_TO_WRITE };
+
 /* Mounts at the directory |path|, after private_mount_enter() of system/private_mount.h. Returns
  * the descriptor that gets the requests, or -1 with cause and remedy in |error|. */
 int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error);
-/* True if the thread of a request has been killed. It cannot die until it has an answer. */
+/* True if the thread of a request has been killed, or exits. It cannot end until it has an
+ * answer. */
 bool fuse_device_caller_is_killed(pid_t thread);
 
 #endif

@@ -5,7 +5,7 @@ system_needs = ['affinity', 'alarm', 'allocator', 'allowance', 'caches', 'captur
   'passing', 'peer', 'proctable', 'rand', 'scheduling', 'self', 'signals', 'start', 'tcp', 'traits',
   'waitset', 'wakeup', 'word', 'freed', 'netif', 'step', 'mapped_file',
   'changes', 'file', 'filesystem', 'folder_mark', 'open_file', 'own_files', 'private_mount', 'walk',
-  'fuse_device', 'peer_memory', 'record_file']
+  'fuse_device', 'served_file', 'peer_memory', 'record_file']
 
 is_on_linux = host_machine.system() == 'linux'
 system_sources = []

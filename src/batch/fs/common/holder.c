@@ -12,9 +12,9 @@ void holder_tell(enum fs_answer code, const char *format, ...)
 {
     char text[3 * PATH_BYTES] = {(char)code};
     va_list args;
-    if (code == FS_FAULT && has_told_fault)
+    if (has_told_fault)
         return;
-    has_told_fault |= code == FS_FAULT;
+    has_told_fault = code == FS_FAULT || code == FS_LOST;
     va_start(args, format);
     str_format_args(text + 1, sizeof(text) - 1, format, args);
     va_end(args);

@@ -18,6 +18,11 @@ struct session {
  * the |context| by fuse_req_userdata(). */
 void session_open(struct session *session, int device_fd,
                   const struct fuse_lowlevel_ops *operations, void *context);
+/* The same, but fusermount3 mounts it at |path|, for all processes. False if that has failed. */
+bool session_mount(struct session *session, const char *path,
+                   const struct fuse_lowlevel_ops *operations, void *context);
+/* Ends the requests that wait, and fails all later ones. It does nothing for zeros. */
+void session_close(struct session *session);
 /* The descriptor to wait for. */
 int session_fd(const struct session *session);
 /* Hands the next request, if there is one, to its operation. False once the mount is gone. */

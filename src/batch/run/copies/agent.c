@@ -12,6 +12,7 @@
 #include "run/protocol/ask.h"
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
+#include "run/protocol/shared_mount.h"
 #include "run/software/borrowed.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
@@ -23,7 +24,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { LOOK_US = 100 * US_PER_MS, REST_FACTOR = 20 };
+enum { LOOK_US = 100 * US_PER_MS, REST_FACTOR = 20, MOUNT_LOOK_US = 500 * US_PER_MS };
 
 struct agent {
     int service;
@@ -37,6 +38,7 @@ struct agent {
     struct live_tree tree;
     struct site site;
     struct borrowed software;
+    struct shared_mount mount;
     bool has_told_fault;
     struct strbuf brief;
     struct strbuf inside;        /* COPY_INSIDE */
@@ -68,13 +70,13 @@ static void send_batch(struct agent *agent)
 }
 
 /* Sends the problem instead, if there is one. */
-static void answer(struct agent *agent, int type, bool flag, const char *text)
+static void answer(struct agent *agent, int type, uint64_t number, const char *text)
 {
     const struct strbuf *problem = &agent->place.problem;
     if (problem->length > 0)
         copy_put(&agent->sender.batch, RECORD_UNFIT, 0, problem->text);
     else
-        copy_put(&agent->sender.batch, type, flag ? 1 : 0, text);
+        copy_put(&agent->sender.batch, type, number, text);
 }
 
 /* ---- the folder comes ---- */
@@ -103,6 +105,8 @@ static void open_site(struct agent *agent, enum scene_kind kind, const char *dir
         .programs = &agent->place.programs,
         .shown = &agent->shown,
         .shadow = agent->place.outside.shadow,
+        .has_one_directory = agent->address.is_shared,
+        .mount = agent->mount.anchor ? agent->mount.reach : nullptr,
         .returns_neighbours = kind != SCENE_SHARED && !site->plan.has_same_path,
         .command = strbuf_text(&agent->command)};
     const int error = site_open(site, directory);
@@ -166,7 +170,7 @@ static void begin(struct agent *agent, const struct record *record)
         answer(agent, COPY_WAIVED, false, path);
     } else {
         plan->has_same_path = plan->has_same_path || should_mount(agent);
-        answer(agent, COPY_PLACE, place->has_folder, "");
+        answer(agent, COPY_PLACE, place->has_folder ? 1 : 0, "");
     }
     place->setup.has_same_path = plan->has_same_path;
     place->scratch.folder = place->folders.text;
@@ -226,6 +230,23 @@ static void advance_folder(struct agent *agent)
     agent->owes_folder &= place->problem.length == 0 && intake_is_under_way(&place->copy);
 }
 
+/* A record knows its directory by the inode too, which must be that of the mount. */
+static void mount_directory(struct agent *agent)
+{
+    struct workplace *place = &agent->place;
+    const char *path = agent->tree.path;
+    struct stat status;
+    shared_mount_open(&agent->mount, path,
+                      place->setup.has_same_path ? same_path_pwd(&place->folders) : path,
+                      agent->software.anchor, &place->problem);
+    if (place->problem.length == 0)
+        open_site(agent, SCENE_COPY, path);
+    if (agent->site.watch.record && stat(agent->mount.reach, &status) == 0) {
+        agent->site.watch.record->device = status.st_dev;
+        agent->site.watch.record->inode = status.st_ino;
+    }
+}
+
 static void complete_copy(struct agent *agent, bool may_ask)
 {
     struct workplace *place = &agent->place;
@@ -241,10 +262,14 @@ static void complete_copy(struct agent *agent, bool may_ask)
                   place->scratch.cache);
     if (place->problem.length == 0 && is_first && place->setup.has_same_path)
         same_path_try(&place->folders, agent->tree.path, &place->problem);
-    if (place->problem.length == 0)
+    if (place->problem.length == 0 && is_first && agent->mount.words.length > 0)
+        mount_directory(agent);
+    else if (place->problem.length == 0)
         open_site(agent, inventory_is_bare(&place->copy.inventory) ? SCENE_BARE : SCENE_COPY,
                   agent->tree.path);
-    answer(agent, COPY_READY, agent->place.setup.has_same_path, agent->tree.path);
+    answer(agent, COPY_READY,
+           2 * (uint64_t)agent->mount.anchor + (place->setup.has_same_path ? 1 : 0),
+           agent->tree.path);
 }
 
 /* ---- changes go back ---- */
@@ -269,24 +294,52 @@ static uint64_t count_ended_users(const struct agent *agent)
     return count;
 }
 
+/* The service hears of it before the answer to its next order. */
+static void tell_fault(struct agent *agent)
+{
+    struct fs_child *mount = &agent->mount.agent;
+    const char *of_software = borrowed_fault(&agent->software);
+    const char *fault = of_software ? of_software : fs_child_fault(mount);
+    if (fault && !agent->has_told_fault)
+        copy_put(&agent->sender.batch,
+                 !of_software && fs_child_is_lost(mount) ? COPY_LOST : COPY_FAULT, 0, fault);
+    agent->has_told_fault |= fault != nullptr;
+}
+
+static void close_mount(struct agent *agent)
+{
+    tell_fault(agent);
+    shared_mount_close(&agent->mount);
+}
+
+/* A mount that covers the copy lets its files go back only at the end. Processes that wait for a
+ * lost mount end when that is closed. */
 static void begin_return(struct agent *agent, unsigned flags)
 {
+    if (flags & RECALL_LAST && fs_child_is_lost(&agent->mount.agent))
+        close_mount(agent);
     const char *user = flags & RECALL_LAST ? part_await_users(agent->tree.path) : NULL;
     if (user)
         text_fail(&agent->failure,
                   "%s still runs in the copy, so its further files would not come back; let your "
                   "program wait for it",
                   user);
+    if (flags & RECALL_LAST)
+        close_mount(agent);
     agent->is_finished = flags & RECALL_LAST && !user;
     agent->is_returning = agent->has_unstored = true;
     if (flags & RECALL_AGAIN)
         return;
     copy_put(&agent->sender.batch, COPY_ENDED, count_ended_users(agent), "");
     watch_read(&agent->site.watch);
-    live_tree_gather(&agent->tree, flags, &agent->sender, &agent->failure);
+    const bool is_covered = shared_mount_covers_copy(&agent->mount);
+    if (!is_covered)
+        live_tree_gather(&agent->tree, flags, &agent->sender, &agent->failure);
     if (agent->brief.length > 0)
         send_report(agent, true,
-                    agent->site.scene.kind == SCENE_SHARED ? nullptr : &agent->tree.slot->baseline);
+                    is_covered || agent->site.scene.kind == SCENE_SHARED
+                        ? nullptr
+                        : &agent->tree.slot->baseline);
     send_batch(agent); /* or the report would be held with the files */
     if (flags & RECALL_HOLD &&
         held_files_take(&agent->held, &agent->sender, agent->scratch_path, &agent->failure)) {
@@ -320,7 +373,8 @@ static void tell_if_unchanged(struct agent *agent)
 {
     const uint64_t began_us = now_us();
     if (!agent->tree.slot || agent->searched_count == agent->user_count ||
-        began_us < agent->search_us || agent->has_unstored)
+        began_us < agent->search_us || agent->has_unstored ||
+        shared_mount_covers_copy(&agent->mount))
         return;
     agent->searched_count = agent->user_count;
     if (!part_has_users(agent->tree.path) && !live_tree_has_changes(&agent->tree))
@@ -398,6 +452,9 @@ static void take_record(struct agent *agent, const struct record *record)
     case COPY_BRIEF:
         text_add_rest(&agent->brief, record->body);
         break;
+    case COPY_MOUNT:
+        text_add_rest(&agent->mount.words, record->body);
+        break;
     case COPY_INSIDE:
         text_add_rest(&agent->inside, record->body);
         agent->site.scene.kind = record->number ? SCENE_BARE : SCENE_COPY;
@@ -424,8 +481,9 @@ static void take_record(struct agent *agent, const struct record *record)
         agent->look_us = now_us() + LOOK_US;
         break;
     case COPY_WATCH:
-        agent->watches_changes = true;
-        first_change_watch(&agent->first_change, &agent->tree);
+        agent->watches_changes = !shared_mount_covers_copy(&agent->mount);
+        if (agent->watches_changes)
+            first_change_watch(&agent->first_change, &agent->tree);
         break;
     case COPY_QUIT:
         send_batch(agent);
@@ -437,22 +495,15 @@ static void take_record(struct agent *agent, const struct record *record)
     }
 }
 
-/* The service hears of it before the answer to its next order. */
-static void tell_fault(struct agent *agent)
-{
-    const char *fault = borrowed_fault(&agent->software);
-    if (fault && !agent->has_told_fault)
-        copy_put(&agent->sender.batch, COPY_FAULT, 0, fault);
-    agent->has_told_fault = fault != nullptr;
-}
-
 static void take_message(struct agent *agent)
 {
     struct strbuf inbox = {0};
     struct record record;
     int tag, source;
     const uint64_t folder_us = mirror_download_due_us(&agent->place.copy.download);
-    const uint64_t due_us = MIN_OF(folder_us, first_change_due_us(&agent->first_change));
+    const uint64_t mount_us = agent->mount.agent.pid ? now_us() + MOUNT_LOOK_US : NEVER;
+    const uint64_t due_us = MIN_OF(MIN_OF(folder_us, mount_us),
+                                   first_change_due_us(&agent->first_change));
     const int message = pvm_nrecv(-1, -1);
     if (message == 0)
         part_wait(first_change_fd(&agent->first_change), ms_until(MIN_OF(agent->look_us, due_us)));
@@ -503,6 +554,7 @@ int agent_serve(int service)
     }
     mirror_download_fini(&place->copy.download);
     site_close(&agent.site);
+    shared_mount_close(&agent.mount);
     borrowed_close(&agent.software);
     outside_places_withdraw(&place->outside);
     scratch_close(&place->scratch);

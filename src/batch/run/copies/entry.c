@@ -19,6 +19,7 @@
 #include "run/worker/way_out.h"
 #include "settings/settings.h"
 #include "system/folder_mark.h"
+#include "system/private_mount.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -40,6 +41,7 @@ struct entry {
     bool is_copy, is_waived;
     struct watch watch;
     struct borrowed software;
+    pid_t anchor;         /* of the shared directory's mount, or 0 */
     struct strbuf mounts; /* word list: the further paths at which the task sees it */
     struct strbuf error;
 };
@@ -78,8 +80,8 @@ static bool must_ask(const struct entry *entry)
     const struct folder_address *address = &entry->address;
     const bool needs_proof = folder_mark_needs_proof(address->mark) && !address->job &&
                              !settings_text(SETTING_PVMAGENT);
-    return (needs_proof || address->watching == FOLDER_WATCHES_ALL) &&
-           !site_exists(address, entry->real);
+    return address->is_shared || ((needs_proof || address->watching == FOLDER_WATCHES_ALL) &&
+                                  !site_exists(address, entry->real));
 }
 
 /* Returns false if the host's agent has yet to decide whose software the task gets. */
@@ -97,7 +99,7 @@ static void find_folder(struct entry *entry, const char *self)
     entry->is_copy = !sees_source || entry->address.is_copy;
     if (!entry->is_copy && !must_ask(entry) && find_software(entry))
         return;
-    const enum visit_outcome outcome = visit_service(self, &text);
+    const enum visit_outcome outcome = visit_service(self, &text, &entry->anchor);
     (void)find_software(entry);
     entry->is_waived = outcome == VISIT_WAIVED;
     entry->address.has_same_path |= outcome == VISIT_MOUNT;
@@ -106,8 +108,9 @@ static void find_folder(struct entry *entry, const char *self)
         str_copy(entry->real, sizeof(entry->real), text.text);
     } else if (outcome == VISIT_REFUSED) {
         text_fail(&entry->error, "%s", text.text);
-    } else if (outcome == VISIT_ENDED && !sees_source && !is_in_copy_already(entry) &&
-               !make_private_directory(entry)) {
+    } else if (outcome == VISIT_ENDED &&
+               (entry->address.is_shared ||
+                (!sees_source && !is_in_copy_already(entry) && !make_private_directory(entry)))) {
         text_fail(&entry->error,
                   "the program that has offered it has ended, or is in another virtual machine; "
                   "let it wait for this task, or spawn without the variable " FOLDER_VARIABLE);
@@ -161,19 +164,29 @@ static void choose_mounts(struct entry *entry)
     strbuf_fini(&refusal);
 }
 
-static void enter_same_path(struct entry *entry)
+/* The daemon reaches the mount of a shared directory only through its anchor. */
+static void set_view(const struct entry *entry)
 {
-    struct strbuf view = {0};
-    same_path_add_view(&entry->mounts, entry->real, &view);
+    char outside[PATH_BYTES];
+    struct strbuf view = {0}, names = {0};
+    text_append(&names, &entry->mounts);
+    if (entry->anchor) {
+        words_add(&names, entry->real);
+        private_mount_reach(entry->anchor, entry->real, outside, sizeof(outside));
+    }
+    same_path_add_view(&names, entry->anchor ? outside : entry->real, &view);
     set_variable(MOUNTED_VARIABLE, view.text);
     strbuf_fini(&view);
-    same_path_enter(&entry->mounts, entry->real, SAME_PATH_SHARED, &entry->error);
+    strbuf_fini(&names);
 }
 
 static void enter_folder(struct entry *entry)
 {
-    if (same_path_is_needed(&entry->mounts, entry->real))
-        enter_same_path(entry);
+    const bool needs_mounts = same_path_is_needed(&entry->mounts, entry->real);
+    if (needs_mounts || entry->anchor)
+        set_view(entry);
+    if (needs_mounts)
+        same_path_enter(&entry->mounts, entry->real, SAME_PATH_SHARED, &entry->error);
     else if (chdir(entry->real) < 0)
         text_fail(&entry->error, "%s: %s; start again", entry->real, strerror(errno));
 }
@@ -361,6 +374,10 @@ static void prepare_task(struct entry *entry, char **command)
 {
     if (borrowed_join(&entry->software, &entry->error) < 0)
         return;
+    if (entry->anchor && private_mount_join(entry->anchor) < 0) {
+        text_fail(&entry->error, "its mount is gone (%s); start again", strerror(errno));
+        return;
+    }
     if (outside_places_join(part_software_key(&entry->address), &entry->error) < 0)
         return;
     choose_command(&entry->software, command);

@@ -5,6 +5,7 @@
 #include "publish/host_table.h"
 #include "run/copies/agent.h"
 #include "run/copies/part.h"
+#include "run/options/per_host.h"
 #include "run/protocol/ask.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
@@ -55,10 +56,34 @@ static struct host_copy *add_copy(struct fleet *fleet, int host_tid, uint64_t co
     copy->host_tid = host_tid;
     copy->computer = computer;
     str_copy(copy->host, sizeof(copy->host), host_table_name(host_tid));
+    copy->is_served = fleet->hub.address.is_shared && !fleet->serving_tid;
+    copy->is_mount = fleet->hub.address.is_shared && !copy->is_served;
     sender_init(&copy->sender);
     copy->arrivals.origin = &fleet->hub.origin;
     copy->arrivals.job = (struct job){.binding.number = number, .host = copy->host};
     return copy;
+}
+
+/* Returns false if the host must mount even a folder that it sees: that is not the served one, or
+ * the cache of a file server lies between. */
+static bool order_mount(const struct fleet *fleet, struct host_copy *copy)
+{
+    const struct hub *hub = &fleet->hub;
+    const struct host_copy *served = fleet->served;
+    const bool is_source = !served || served->place.length == 0;
+    const char *root = hub->address.source;
+    struct strbuf words = {0};
+    if (served)
+        root = strbuf_text(is_source ? &served->shared : &served->place);
+    text_addf(&words, "%s%c%s%c", root, 0, is_source ? hub->shared_since : "0", 0);
+    WORDS_EACH(pattern, &hub->per_host)
+        if (per_host_names_files(pattern))
+            text_addf(&words, "%s" FOLDER_SEPARATOR, pattern);
+    text_addf(&words, "%c%d%c%s%c", 0, fleet->serving_tid, 0, hub->serving_host, 0);
+    copy_put_words(&copy->sender.batch, COPY_MOUNT, &words);
+    strbuf_fini(&words);
+    return is_source && (!folder_mark_needs_proof(hub->address.mark) ||
+                         (copy->host_tid == fleet->serving_tid && !copy->computer));
 }
 
 static void send_plan(const struct fleet *fleet, struct host_copy *copy)
@@ -69,6 +94,8 @@ static void send_plan(const struct fleet *fleet, struct host_copy *copy)
     plan.site = copy->number;
     plan.is_of_node = copy->computer != 0;
     plan.is_apart = may_look_alike && !machine_host_shares(copy->host_tid, &hub->address.names);
+    if (copy->is_mount && !order_mount(fleet, copy))
+        plan.is_apart = true;
     plan.shares_home = hub->judge && !plan.is_away && machine_host_shares_home(copy->host_tid);
     plan.has_same_path |= copy->outer && copy->outer->has_same_path;
     site_plan_put(&copy->sender.batch, (enum record_type)COPY_RECORD, 0, &plan);
@@ -106,6 +133,18 @@ struct host_copy *fleet_provide(struct fleet *fleet, int host_tid)
         host_copy_take_end(copy);
     }
     return copy;
+}
+
+/* The tasks of all hosts write there, so it counts as entered to its end. */
+void fleet_provide_served(struct fleet *fleet)
+{
+    const int tid = host_table_tid(fleet->hub.serving_host);
+    if (tid != pvm_tidtohost(fleet->hub.tid) || fleet->copies_everywhere) {
+        fleet->served = fleet_provide(fleet, tid);
+        fleet->served->is_entered = true;
+    }
+    fleet->serving_tid = tid;
+    fleet_serve(fleet, -1);
 }
 
 /* ---- messages ---- */
@@ -270,4 +309,43 @@ void fleet_serve(struct fleet *fleet, int fd)
 void fleet_serve_hosts(struct fleet *fleet, const char *hosts)
 {
     serve(fleet, -1, hosts);
+}
+
+/* ---- orders to all copies ---- */
+
+void fleet_recall(struct fleet *fleet, unsigned flags)
+{
+    FLEET_EACH(copy, fleet)
+    {
+        if (host_copy_is_open(copy))
+            host_copy_recall(copy, flags);
+    }
+    fleet_serve(fleet, -1);
+}
+
+static void close_copies(struct fleet *fleet, bool are_served)
+{
+    FLEET_EACH(copy, fleet)
+    if (!copy->is_closing && copy->is_served == are_served)
+        host_copy_close(copy);
+    fleet_serve(fleet, -1);
+}
+
+/* The last processes of the other hosts may still write to the served copy. */
+void fleet_close(struct fleet *fleet)
+{
+    close_copies(fleet, false);
+    close_copies(fleet, true);
+}
+
+void fleet_answer_lost_directory(struct fleet *fleet)
+{
+    const struct host_copy *copy = fleet->served;
+    char text[PATH_BYTES];
+    if (copy && copy->place.length > 0 && copy->has_ended && !copy->is_home)
+        hub_answer(&fleet->hub, FOLDER_LOST, nullptr,
+                   path_format(text,
+                               "the shared directory on %s is lost, with the changes that have "
+                               "not come back",
+                               copy->host));
 }

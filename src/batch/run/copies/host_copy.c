@@ -103,7 +103,7 @@ void host_copy_send_folder(struct host_copy *copy)
     const char *refusal = copy->is_bare ? NULL : offer_list(offer);
     copy->is_bare |= refusal && copy->hub->address.is_named_only && copy->place.length == 0;
     if (copy->is_bare)
-        refusal = offer_list_bare(offer);
+        refusal = offer_list_bare(offer, copy->is_mount ? &copy->hub->per_host : nullptr);
     copy->listed_us = copy->hub->listed_us;
     copy->is_busy = !refusal;
     if (refusal) {
@@ -258,7 +258,7 @@ static void take_text(struct host_copy *copy, const struct record *record,
     case COPY_PLACE:
         text_append(&copy->shared, body);
         copy->is_waived = (int)record->type == COPY_WAIVED;
-        copy->is_bare = copy->hub->address.is_named_only && record->number == 0;
+        copy->is_bare = copy->is_mount || (copy->hub->address.is_named_only && record->number == 0);
         copy->is_busy = false;
         if (!copy->is_waived && !copy->outer)
             offer_outside(copy);
@@ -270,9 +270,10 @@ static void take_text(struct host_copy *copy, const struct record *record,
         break;
     case COPY_READY:
         if ((copy->hub->watches_copies || copy->hub->address.is_named_only) &&
-            copy->place.length == 0)
+            copy->place.length == 0 && !copy->is_served) /* a rerun needs nothing of that */
             copy_put(&copy->sender.batch, COPY_WATCH, 0, "");
-        copy->has_same_path = record->number != 0;
+        copy->has_same_path = record->number % 2 != 0;
+        copy->anchor = (pid_t)(record->number / 2);
         text_fail(&copy->place, "%s", text);
         copy->listing_count = 0;
         copy->is_busy = false;
@@ -295,6 +296,9 @@ static void take_text(struct host_copy *copy, const struct record *record,
     case COPY_FAULT:
         verdicts_take_fault(copy->hub, copy->host, text, &copy->unfit);
         break;
+    case COPY_LOST:
+        verdicts_take_loss(copy->hub, copy->host, text);
+        break;
     case RECORD_NOTE:
         display_warn(&copy->hub->origin.display, copy->host, text);
         break;
@@ -311,7 +315,8 @@ static void note_change(struct host_copy *copy)
     struct strbuf text = {0};
     text_addf(&text,
               "ranks write files in a copy of the directory there, so --restart does not cover "
-              "the loss of that host. Use a shared disk, or %s",
+              "the loss of that host. %s a shared disk, or %s",
+              copy->is_mount ? "Use" : "Pass --share-folder, use",
               copy->hub->is_detached ? "leave out --detach and write files only on your computer"
                                      : "write files only on this computer");
     display_warn(&copy->hub->origin.display, copy->host, text.text);
@@ -355,7 +360,7 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
         note_change(copy);
         break;
     case COPY_UNCHANGED:
-        if (record->number == copy->user_count)
+        if (record->number == copy->user_count && !copy->is_served)
             copy->is_entered = copy->has_unwatched = false;
         break;
     case COPY_IDLE:
@@ -412,7 +417,8 @@ static void answer_waiter(struct host_copy *copy, const struct copy_waiter *wait
         if (copy->computer || !waiter->wish.is_on_node) /* else the agent cannot see its end */
             copy_put(&copy->sender.batch, COPY_USER, waiter->wish.pid, "");
     }
-    copy_wish_answer(waiter->tid, COPY_PLACE, copy->has_same_path ? 1 : 0, copy->place.text);
+    copy_wish_answer(waiter->tid, COPY_PLACE,
+                     2 * (uint64_t)copy->anchor + (copy->has_same_path ? 1 : 0), copy->place.text);
 }
 
 /* A host that shares the folder needs a copy after all, if its nodes do not. */

@@ -45,6 +45,9 @@ struct host_copy {
     bool is_bare;       /* it has only the named files */
     bool is_waived;     /* |shared| is that of wd= */
     bool has_same_path; /* its tasks must see it at the user's path */
+    bool is_served;     /* under --share, the other hosts mount it */
+    bool is_mount;      /* its host does that, and the copy has only the files of --per-host */
+    pid_t anchor;       /* run/protocol/shared_mount.h */
     bool is_discarded;
     bool is_entered, has_unwatched;
     bool has_changed; /* COPY_CHANGED */

@@ -27,6 +27,8 @@ struct hub {
     const char *software_choice; /* --software */
     struct strbuf runs;          /* word list: the values of that option */
     struct strbuf software;      /* the offer in |address| */
+    const char *serving_host;    /* --share */
+    const char *shared_since;    /* --since */
     struct judge_plan judge_plan;
     struct judge *judge;       /* nullptr if no task is watched */
     const char *evidence_path; /* --evidence */

@@ -7,6 +7,7 @@
 #include "os/ignore.h"
 #include "run/files/bare_copy.h"
 #include "run/mirror/hashing.h"
+#include "run/options/per_host.h"
 #include "run/util/tree.h"
 
 #include <errno.h>
@@ -121,7 +122,37 @@ const char *offer_list(struct offer *offer)
     return refusal;
 }
 
-const char *offer_list_bare(struct offer *offer)
+struct matches {
+    struct strbuf patterns, names; /* word lists */
+};
+
+/* Only directories are listed, so that the walk goes on in them. */
+static bool note_match(void *context, const char *path, const char *name, const struct stat *status)
+{
+    struct matches *matches = context;
+    const bool is_match = per_host_matches(&matches->patterns, name);
+    if (is_match)
+        words_add(&matches->names, name);
+    return is_match || !S_ISDIR(status->st_mode);
+}
+
+static struct strbuf find_matches(struct inventory_source source, const struct strbuf *per_host)
+{
+    struct matches matches = {};
+    struct strbuf directories = {};
+    WORDS_EACH(pattern, per_host)
+        if (per_host_names_files(pattern))
+            words_add(&matches.patterns, pattern);
+    source.lacks = note_match;
+    source.context = &matches;
+    if (matches.patterns.length > 0)
+        inventory_make(&directories, &source);
+    strbuf_fini(&directories);
+    strbuf_fini(&matches.patterns);
+    return matches.names;
+}
+
+const char *offer_list_bare(struct offer *offer, const struct strbuf *per_host)
 {
     struct listing listing;
     if (offer->is_bare_fresh)
@@ -130,7 +161,9 @@ const char *offer_list_bare(struct offer *offer)
     map_fini(&offer->bare_index);
     text_addf(&offer->bare, "--copy-folder is not given");
     begin_listing(&listing, offer);
-    bare_copy_list(listing.source, &offer->named, &offer->bare);
+    struct strbuf matches = per_host ? find_matches(listing.source, per_host) : (struct strbuf){};
+    bare_copy_list(listing.source, per_host ? &matches : &offer->named, &offer->bare);
+    strbuf_fini(&matches);
     end_listing(&listing);
     const char *refusal = complete_inventory(offer, &offer->bare);
     offer->is_bare_fresh = !refusal;

@@ -35,8 +35,9 @@ struct offer {
 
 /* Makes |inventory| fresh. Returns NULL, or why the folder cannot be sent. */
 const char *offer_list(struct offer *offer);
-/* The same for |bare|. */
-const char *offer_list_bare(struct offer *offer);
+/* The same for |bare|. It has the |named| files, or those that match the patterns |per_host| unless
+ * that is nullptr. */
+const char *offer_list_bare(struct offer *offer, const struct strbuf *per_host);
 /* The next copy needs a new listing. */
 void offer_expire(struct offer *offer);
 /* Sets |entry| to the file |name| as it was first listed, or returns false. */

@@ -84,7 +84,10 @@ static void answer_place(struct fleet *fleet, const struct host_copy *copy)
     if (place->length > 0 && copy->failure.length == 0)
         hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, place->text);
     else if (fleet->is_cut_off || host_table_tid(copy->host) == copy->host_tid)
-        add_failure(fleet, "%s gets no copy of this directory: %s", copy->host,
+        add_failure(fleet,
+                    copy->is_mount ? "%s cannot take part: %s"
+                                   : "%s gets no copy of this directory: %s",
+                    copy->host,
                     copy->failure.length > 0 ? copy->failure.text
                                              : "its " WORKER_PROGRAM " has ended; see `pvm log`");
 }
@@ -106,6 +109,15 @@ static bool shares_all(const struct fleet *fleet, int tid)
            machine_host_shares(tid, &fleet->hub.address.names) && machine_host_shares_home(tid);
 }
 
+static bool is_cluster(int tid)
+{
+    HOST_TABLE_EACH(host)
+        if (host->hi_tid == tid)
+            return arch_has_nodes(host->hi_arch);
+    return false;
+}
+
+/* Under --share the nodes of a cluster mount the directory themselves. */
 static void provide_copies(struct fleet *fleet, const struct strbuf *names)
 {
     struct hub *hub = &fleet->hub;
@@ -115,7 +127,7 @@ static void provide_copies(struct fleet *fleet, const struct strbuf *names)
         if (tid == pvm_tidtohost(hub->tid) ||
             (hub->address.is_named_only && shares_all(fleet, tid)))
             hub_answer(hub, FOLDER_PLACE, name, hub->address.source);
-        else
+        else if (!hub->address.is_shared || !is_cluster(tid) || tid == fleet->serving_tid)
             need_memory(map_put(&asked, (uint32_t)tid, fleet_provide(fleet, tid)) == 0);
     }
     fleet_serve(fleet, -1);
@@ -171,11 +183,15 @@ static void prepare_hosts(struct fleet *fleet, char *hosts)
     const bool is_launcher = hub->origin.sorts_versions;
     const char *apart = is_launcher ? find_apart(fleet, &names) : nullptr;
     if (!fleet->has_prepared)
-        choose_watching(hub, apart != nullptr);
+        choose_watching(hub, apart || hub->address.is_shared);
+    if (!fleet->has_prepared && hub->address.is_shared)
+        fleet_provide_served(fleet);
     fleet->has_prepared = true;
     if (is_launcher)
         answer_value(hub);
-    if (!is_launcher || !hub->address.is_named_only)
+    if (fleet->served && fleet->served->failure.length > 0)
+        answer_place(fleet, fleet->served);
+    else if (!is_launcher || !hub->address.is_named_only)
         provide_copies(fleet, &names);
     else if (apart)
         hub_answer(hub, FOLDER_APART, NULL, apart);
@@ -236,16 +252,6 @@ static void explain_failures(struct fleet *fleet, const char *hosts)
     }
 }
 
-static void recall_copies(struct fleet *fleet, unsigned flags)
-{
-    FLEET_EACH(copy, fleet)
-    {
-        if (host_copy_is_open(copy))
-            host_copy_recall(copy, flags);
-    }
-    fleet_serve(fleet, -1);
-}
-
 static void find_open_files(struct service *service)
 {
     struct strbuf edits = {0};
@@ -293,7 +299,7 @@ static void answer_clashes(struct host_copy *copy)
 static void sync_copies(struct service *service, const char *hosts)
 {
     replaced_trim_synced();
-    recall_copies(&service->fleet, RECALL_ENDS | RECALL_ONLY_CLOSED);
+    fleet_recall(&service->fleet, RECALL_ENDS | RECALL_ONLY_CLOSED);
     renew_copies(service);
     explain_failures(&service->fleet, hosts);
     FLEET_EACH(copy, &service->fleet)
@@ -342,6 +348,7 @@ static void judge_hosts(struct fleet *fleet, const char *hosts)
 {
     struct hub *hub = &fleet->hub;
     gather_reports(fleet, hosts, !hub->site.plan.has_order);
+    fleet_answer_lost_directory(fleet);
     sharing_find(fleet, false);
     sharing_answer(fleet);
     FLEET_EACH(copy, fleet)
@@ -408,7 +415,7 @@ static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *ho
         return;
     store_pending(fleet);
     gather_reports(fleet, "", true);
-    recall_copies(fleet, RECALL_CHECKPOINT | flags);
+    fleet_recall(fleet, RECALL_CHECKPOINT | flags);
     sharing_find(fleet, true);
     sharing_answer(fleet);
     explain_failures(fleet, hosts);
@@ -475,11 +482,9 @@ static void end_copies(struct service *service, const char *hosts)
     store_pending(fleet);
     fleet->is_ending = true;
     gather_reports(fleet, "", false);
-    FLEET_EACH(copy, fleet)
-    if (!copy->is_closing)
-        host_copy_close(copy);
-    fleet_serve(fleet, -1);
+    fleet_close(fleet);
     store_pending(fleet);
+    fleet_answer_lost_directory(fleet);
     explain_failures(fleet, hosts);
     verdicts_read_own_site(&fleet->hub, true);
     if (fleet->hub.has_used_copy && !service->hides_edits)
@@ -542,7 +547,7 @@ static void obey_request(struct service *service, char *verb)
         if (fleet->hub.origin.has_checkpoints)
             fetch_held(fleet);
         else
-            recall_copies(fleet, RECALL_ENDS);
+            fleet_recall(fleet, RECALL_ENDS);
         explain_failures(fleet, hosts);
     } else if (str_equal(verb, "sync")) {
         sync_copies(service, hosts);
@@ -656,6 +661,10 @@ static char **take_options(struct service *service, char **words)
             words_add(&hub->per_host, *++words);
         else if (str_equal(*words, "--software") && words[1])
             hub->software_choice = *++words;
+        else if (str_equal(*words, "--share") && words[1])
+            hub->serving_host = *++words;
+        else if (str_equal(*words, "--since") && words[1])
+            hub->shared_since = *++words;
         else if (str_equal(*words, "--runs") && words[1])
             words_add(&hub->runs, *++words);
         else if (str_equal(*words, "--for-job") && words[1])
@@ -704,6 +713,7 @@ static void open_service(struct service *service, char **arguments)
     struct hub *hub = &service->fleet.hub;
     struct origin *origin = &hub->origin;
     hub->site.plan.has_same_path = hub->address.has_same_path;
+    hub->address.is_shared = hub->serving_host && hub->shared_since;
     hub_offer_software(hub);
     verdicts_open(hub);
     folder_address_format(&hub->address, &hub->greeting);

@@ -92,16 +92,22 @@ static int64_t find_gap(const struct fleet *fleet, bool is_at_home, uint32_t pla
 
 /* ---- messages ---- */
 
+static bool is_outside(const char *name)
+{
+    return str_has_prefix(name, "../");
+}
+
 void sharing_condemn(struct fleet *fleet, const char *name, const char *text)
 {
     struct used_path *path = usage_path(&fleet->hub.usage, name);
     if (path->is_told)
         return;
     text_cut(&path->verdict, 0);
-    text_addf(&path->verdict,
-              "%s. Use a shared disk or run on one host; --per-host '%s' is only for a file that "
-              "each host keeps for itself",
-              text, name);
+    text_addf(
+        &path->verdict,
+        "%s. %s --share-folder, use a shared disk or run on one host; --per-host '%s' is only "
+        "for a file that each host keeps for itself",
+        text, is_outside(name) ? "Move it into the directory for" : "Pass", name);
 }
 
 static const char *verb_of(const struct path_use *changer)
@@ -365,7 +371,7 @@ static bool is_due(const struct search *search, struct used_path *path, bool is_
 static bool judge_gaps(struct search *search, struct used_path *path)
 {
     const struct path_state original = find_original(search, path->name);
-    if (str_has_prefix(path->name, "../") && original.kind == PATH_UNKNOWN)
+    if (is_outside(path->name) && original.kind == PATH_UNKNOWN)
         return false;
     ARRAY_EACH(changer, path->uses, path->count) {
         const int64_t site = find_gap(search->fleet, false, changer->place);
@@ -446,6 +452,7 @@ static bool has_used_copy(const struct fleet *fleet)
     return false;
 }
 
+/* Under --share all hosts are one place for the paths in the directory. */
 void sharing_find(struct fleet *fleet, bool has_ended)
 {
     struct hub *hub = &fleet->hub;
@@ -460,6 +467,7 @@ void sharing_find(struct fleet *fleet, bool has_ended)
     hub->usage.has_news = false;
     MAP_EACH(struct used_path, path, &hub->usage.paths)
         if ((judges_all || path->suspected_us) && !path->is_told &&
+            (!hub->address.is_shared || is_outside(path->name)) &&
             !per_host_matches(&hub->per_host, path->name))
             judge_path(&search, path, has_gaps);
     mem_free(search.chosen);

@@ -114,7 +114,7 @@ static void write_state(const struct site *site, const char *recorded,
 {
     char path[PATH_BYTES], memory[PATH_BYTES];
     const char *name = users_name(site, recorded, memory);
-    if (!name)
+    if (!name || (site->address->is_shared && *recorded != '/'))
         return;
     if (*recorded != '/')
         recorded = path_format(path, "%s/%s", site->directory, recorded);

@@ -162,6 +162,15 @@ void verdicts_read_own_site(struct hub *hub, bool has_ended)
     strbuf_fini(&bytes);
 }
 
+void verdicts_take_loss(struct hub *hub, const char *host, const char *clause)
+{
+    struct strbuf text = {0};
+    text_addf(&text, "a %s on %s %s", hub->judge_plan.work == WORK_RANKS ? "rank" : "task", host,
+              clause);
+    hub_answer(hub, FOLDER_LOST, nullptr, text.text);
+    strbuf_fini(&text);
+}
+
 void verdicts_take_fault(struct hub *hub, const char *host, const char *clause,
                          struct strbuf *unfit)
 {

@@ -28,5 +28,7 @@ void verdicts_read_own_site(struct hub *hub, bool has_ended);
 /* Gives a bad verdict on what was read on |host|, and makes it the word list |unfit|. */
 void verdicts_take_fault(struct hub *hub, const char *host, const char *clause,
                          struct strbuf *unfit);
+/* Answers the |clause| of a COPY_LOST with FOLDER_LOST. */
+void verdicts_take_loss(struct hub *hub, const char *host, const char *clause);
 
 #endif

@@ -58,16 +58,18 @@ static void hear_visitor(const char *self, struct strbuf *text)
     fd_close(&ends[0]);
     if (pid > 0)
         waitpid(pid, NULL, 0);
-    text_fail(text, "%cpvm-run cannot be started, or was killed; see `ulimit -a`", VISIT_REFUSED);
+    text_fail(text, "%c0 pvm-run cannot be started, or was killed; see `ulimit -a`", VISIT_REFUSED);
 }
 
-enum visit_outcome visit_service(const char *self, struct strbuf *text)
+enum visit_outcome visit_service(const char *self, struct strbuf *text, pid_t *anchor)
 {
+    char *end;
     do
         hear_visitor(self, text);
     while (*text->text == VISIT_AGAIN);
     const enum visit_outcome outcome = (enum visit_outcome)text->text[0];
-    text_drop(text, 1);
+    *anchor = (pid_t)strtol(text->text + 1, &end, 10);
+    text_drop(text, (size_t)(end - text->text) + strspn(end, " "));
     return outcome;
 }
 
@@ -114,7 +116,7 @@ static bool needs_own_agent(const struct folder_address *address, struct copy_wi
 }
 
 static enum visit_outcome find_place(struct folder_address *address, struct copy_wish *wish,
-                                     char text[PATH_BYTES])
+                                     char text[PATH_BYTES], long *anchor)
 {
     for (struct record answer; ask(address->tid, wish, &answer);) {
         string_of_rest(text, PATH_BYTES, answer.body);
@@ -125,8 +127,9 @@ static enum visit_outcome find_place(struct folder_address *address, struct copy
                 return VISIT_PLACE;
             break;
         case COPY_PLACE:
+            *anchor = (long)(answer.number / 2);
             if (!needs_own_agent(address, wish, text))
-                return answer.number ? VISIT_MOUNT : VISIT_PLACE;
+                return answer.number % 2 ? VISIT_MOUNT : VISIT_PLACE;
             wish->computer = computer_identity();
             break;
         case COPY_WAIVED:
@@ -154,16 +157,19 @@ int visit_main(const char *pid)
                              .is_watched = getenv(FOLDER_WATCHED) != NULL,
                              .is_on_node = settings_text(SETTING_PVMAGENT) != NULL};
     enum visit_outcome outcome = VISIT_REFUSED;
+    long anchor = 0;
+    if (address.is_shared && wish.is_on_node) /* each node has its own mount */
+        wish.computer = computer_identity();
     pvmsettaskname(WORKER_PROGRAM);
     if (pvm_mytid() < 0)
         path_format(text, "its daemon cannot be asked: %s", pvm_reason());
     else
-        outcome = find_place(&address, &wish, text);
+        outcome = find_place(&address, &wish, text, &anchor);
     if (outcome == VISIT_AGAIN)
         part_enrol();
     else
         pvm_exit();
-    dprintf(STDOUT_FILENO, "%c%s", (int)outcome, text);
+    dprintf(STDOUT_FILENO, "%c%ld %s", (int)outcome, anchor, text);
     dup2(STDERR_FILENO, STDOUT_FILENO);
     return outcome == VISIT_AGAIN ? agent_serve(address.tid) : 0;
 }

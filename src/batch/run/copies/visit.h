@@ -7,6 +7,8 @@
 
 #include "run/util/text.h"
 
+#include <sys/types.h>
+
 #define VISIT_OPTION "--folder-visit"
 
 enum visit_outcome {
@@ -18,9 +20,9 @@ enum visit_outcome {
     VISIT_AGAIN = 'A'    /* only from the visitor */
 };
 
-/* |self| is the path of pvm-run. */
-enum visit_outcome visit_service(const char *self, struct strbuf *text);
-/* |pid| is that of the entry. Writes outcome and text to standard output. Returns the exit
+/* |self| is the path of pvm-run. It sets the |anchor| of run/protocol/shared_mount.h. */
+enum visit_outcome visit_service(const char *self, struct strbuf *text, pid_t *anchor);
+/* |pid| is that of the entry. Writes outcome, anchor and text to standard output. Returns the exit
  * status. */
 int visit_main(const char *pid);
 

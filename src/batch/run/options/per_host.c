@@ -26,6 +26,12 @@ static bool matches(const char *given, const char *name)
     }
 }
 
+bool per_host_names_files(const char *pattern)
+{
+    return !str_equal(pattern, "*") && *pattern != '/' && !str_has_prefix(pattern, "~/") &&
+           !str_has_prefix(pattern, "../");
+}
+
 bool per_host_matches(const struct strbuf *patterns, const char *name)
 {
     WORDS_EACH(pattern, patterns)

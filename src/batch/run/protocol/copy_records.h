@@ -28,7 +28,9 @@ enum { TAG_COPY_WANTED = 64 };
 
 enum {
     /* To an entry, like RECORD_UNFIT. */
-    /* 1 if the task must see it at the user's path; the directory. From an agent: 1 if the host
+    /* 1 if the task must see it at the user's path, plus twice the pid of the anchor of
+     * run/protocol/shared_mount.h; the directory.
+     * From an agent: 1 if the host
      * has its own version of the user's folder; the directory, if the agent needs no copy. */
     COPY_PLACE = 128,
     COPY_WAIVED,    /* also from an agent: -; the directory that wd= names */
@@ -67,6 +69,8 @@ enum {
     COPY_CHANGED,
     COPY_SUPPLIED, /* both ways, if there is no copy: behind the files of RECORD_OUTSIDE */
     COPY_FAULT,    /* from an agent: -; why its tasks may have missed a file, as a clause */
+    COPY_MOUNT,    /* to an agent, before COPY_BEGIN: -; words of run/protocol/shared_mount.h */
+    COPY_LOST,     /* as COPY_FAULT, if they have lost that mount */
     COPY_WISH      /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 

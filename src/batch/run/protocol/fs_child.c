@@ -106,9 +106,14 @@ const char *fs_child_fault(struct fs_child *child)
         text_cut(&child->arrived, 0);
         text_addf(&child->arrived,
                   "%cmay have missed files, because " FS_PROGRAM " was killed; start again%c",
-                  FS_FAULT, 0);
+                  FS_LOST, 0);
     }
     return has_string(child) ? child->arrived.text + 1 : nullptr;
+}
+
+bool fs_child_is_lost(const struct fs_child *child)
+{
+    return *strbuf_text(&child->arrived) == FS_LOST;
 }
 
 /* A child that has let go of the socket may serve for long, so it is reaped only if it is gone. */

@@ -50,6 +50,7 @@ enum fact_flag {
     FACT_IS_OF_PROGRAM = 32,      /* every host would have this gap */
     FACT_IS_APART = 64,           /* the packages are those of an environment that is not in PATH */
     FACT_IS_BESIDE_PROGRAM = 128, /* that runs from the host's cache */
+    FACT_IS_SERVED = 1024,  /* all hosts had one directory, so another may have removed the file */
     FACT_IS_TEMPORARY = 256 /* below /tmp or its like; |detail| is the first directory there */
 };
 

@@ -181,6 +181,8 @@ static enum fault judge_miss_inside(struct trial *trial)
         return FAULT_NONE;
     if (reason)
         return fault_of_left_out(reason, is_program_of_venv(trial->judge, fact->path));
+    if (fact->flags & FACT_IS_SERVED)
+        return FAULT_NONE;
     if (fact->flags & FACT_IS_BARE)
         return FAULT_NOT_COPIED;
     return file_birth_us(fact->path, &trial->status) < trial->judge->brief.began_us

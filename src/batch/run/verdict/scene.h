@@ -24,6 +24,10 @@ struct scene {
      * (run/files/outside_places.h). Her |programs| may run from this host's cache. */
     const struct strbuf *shown, *programs;
     const char *shadow;
+    /* Under --share-folder other hosts change the directory too. If it is a mount, this process
+     * reaches it by the path |mount|; else that is nullptr. */
+    bool has_one_directory;
+    const char *mount;
     bool returns_neighbours;        /* files written to ../NAME come back */
     const char *const *environment; /* of the programs; nullptr = this process's */
     const char *command;            /* may be nullptr; it is searched for Python's imports */

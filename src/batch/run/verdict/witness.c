@@ -95,6 +95,7 @@ static struct fact fact_of(const struct hearing *hearing, const struct use *use,
     return (struct fact){.kind = kind,
                          .flags = (use->region == REGION_INSIDE ? FACT_IS_INSIDE : 0) |
                                   (is_bare ? FACT_IS_BARE : 0) |
+                                  (hearing->around.scene->has_one_directory ? FACT_IS_SERVED : 0) |
                                   (use->is_beside_program ? FACT_IS_BESIDE_PROGRAM : 0),
                          .path = use->there,
                          .time_us = hearing->now_us - MIN_OF(time_us, hearing->now_us)};
@@ -327,6 +328,7 @@ static const char *root_of(const struct scene *scene, const char *name)
 static void describe(const struct hearing *hearing, const struct open_entry *entry, struct use *use)
 {
     const char *name = open_entry_name(hearing->record, entry);
+    const char *mount = hearing->around.scene->mount;
     const size_t length = strlen(name);
     const bool is_listing = length >= 2 && str_equal(name + length - 2, "/.");
     use->entry = entry;
@@ -335,7 +337,7 @@ static void describe(const struct hearing *hearing, const struct open_entry *ent
     if (*name == '/')
         path_format(use->here, "%s%s", root_of(hearing->around.scene, use->name), use->name);
     else
-        path_format(use->here, "%s/%s", hearing->record->directory, use->name);
+        path_format(use->here, "%s/%s", mount ? mount : hearing->record->directory, use->name);
     use->region = location_find(&hearing->around, use->name,
                                 is_listing || use->flags & OPEN_WAS_DIRECTORY, use->there);
     use->is_beside_program = use->region == REGION_OWN && !is_listing &&

@@ -28,12 +28,14 @@ int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
     return -1;
 }
 
-/* Any fatal signal but those with a core leaves SIGKILL pending in each thread. */
+/* Any fatal signal but those with a core leaves SIGKILL pending in each thread. One that closes
+ * its files at its exit has taken that signal, and has no memory any more. */
 bool fuse_device_caller_is_killed(pid_t thread)
 {
     static const char field[] = "\nSigPnd:";
     char status[4096];
     text_file_readf(status, sizeof(status), "/proc/%ld/status", (long)thread);
     const char *pending = strstr(status, field);
-    return pending && (strtoull(pending + strlen(field), nullptr, 16) >> (SIGKILL - 1) & 1) != 0;
+    return pending && (strtoull(pending + strlen(field), nullptr, 16) >> (SIGKILL - 1) & 1 ||
+                       !strstr(status, "\nVmSize:"));
 }

@@ -3,6 +3,7 @@
 #undef _FORTIFY_SOURCE
 #undef _FILE_OFFSET_BITS
 #undef _TIME_BITS
+#include "system/fuse_device.h"
 #include "system/linux/open_hook_r.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
@@ -12,7 +13,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { OWN_DESCRIPTION_SETLK = 37 /* F_OFD_SETLK */, OWN_DESCRIPTION_SETLKW };
@@ -216,6 +219,22 @@ static void *after_map(void *address, size_t count, int protection, int flags, i
     return address;
 }
 
+/* For a map that has just failed: see system/fuse_device.h. */
+static bool may_map_privately(int protection, int flags, int fd)
+{
+    enum { FUSE_MAGIC = 0x65735546 };
+    struct statfs facts;
+    if (errno != ENODEV || !(flags & MAP_SHARED))
+        return false;
+    const bool may = fstatfs(fd, &facts) == 0 && facts.f_type == FUSE_MAGIC &&
+                     ioctl(fd,
+                           protection & PROT_WRITE ? FUSE_DEVICE_MAP_TO_WRITE
+                                                   : FUSE_DEVICE_MAP_TO_READ,
+                           nullptr) == 0;
+    errno = ENODEV;
+    return may;
+}
+
 #define CONTROL_HOOKS(size)                                                                        \
     HOOK(int, fcntl##size, int fd, int command, ...)                                               \
     {                                                                                              \
@@ -240,8 +259,11 @@ static void *after_map(void *address, size_t count, int protection, int flags, i
     HOOK(void *, mmap##size, void *wish, size_t count, int protection, int flags, int fd,          \
          off_t at)                                                                                 \
     {                                                                                              \
-        return after_map(NEXT(mmap##size)(wish, count, protection, flags, fd, at), count,          \
-                         protection, flags, fd);                                                   \
+        void *address = NEXT(mmap##size)(wish, count, protection, flags, fd, at);                  \
+        if (address == MAP_FAILED && may_map_privately(protection, flags, fd))                     \
+            address = NEXT(mmap##size)(wish, count, protection,                                    \
+                                       (flags & ~MAP_SHARED) | MAP_PRIVATE, fd, at);               \
+        return after_map(address, count, protection, flags, fd);                                   \
     }
 
 CONTROL_HOOKS()

@@ -27,7 +27,7 @@ enum { PAUSE_MS_MIN = 250, PAUSE_MS_MAX = 2000 };
 
 static struct folder_client client;
 static bool needs_service;
-static const struct launch *served;
+static struct launch *served;
 static struct job_files *job_files; /* of the checkpoints, or NULL */
 static struct {
     bool is_asked; /* the answer is still to be read */
@@ -89,6 +89,7 @@ bool folder_copies_check(void)
         read_verdict();
     if (!verdict.is_asked && failures.length == 0 && clock_monotonic_ms() >= verdict.due_ms)
         ask_verdict();
+    served->has_loss |= shared_files_are_lost();
     return !*shared_files_fault() && failures.length == 0;
 }
 

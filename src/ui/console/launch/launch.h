@@ -59,6 +59,7 @@ struct launch {
     struct mpirun *mpirun; /* places them; NULL = the slots of |hosts| do */
     /* After it has placed them: */
     struct strbuf rank_hosts; /* the names of their hosts and of this one, each after a blank */
+    int serving_host;         /* the tid of the daemon that has the directory of --share-folder */
     struct spans computers;   /* of all ranks */
     size_t computer_count;    /* at most */
     struct job_hosts hosts;
@@ -80,6 +81,7 @@ struct launch {
     struct map used_hosts; /* the tids of the daemons that have had a task */
     bool always_copies;    /* --copy */
     bool copies_folder, has_same_path;
+    bool shares_folder;      /* implies the first of these */
     bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */

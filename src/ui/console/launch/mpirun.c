@@ -299,10 +299,13 @@ static void note_places(struct launch *launch, const struct rank_hosts *hosts)
             set_add(&used, (uint32_t)rank_computer(hosts, rank)->host_tid);
         }
     }
+    const int own = pvm_tidtohost(pvm_mytid());
+    const bool has_ranks_at_home = map_get_flags(&used, (uint32_t)own) &&
+                                   !launch->is_in_detached_copy;
+    launch->serving_host = has_ranks_at_home ? own : rank_computer(hosts, 0)->host_tid;
     text_cut(&launch->rank_hosts, 0);
     HOST_TABLE_EACH(host) {
-        if (map_get_flags(&used, (uint32_t)host->hi_tid) ||
-            host->hi_tid == pvm_tidtohost(pvm_mytid()))
+        if (map_get_flags(&used, (uint32_t)host->hi_tid) || host->hi_tid == own)
             text_addf(&launch->rank_hosts, " %s", host->hi_name);
     }
     map_fini(&used);

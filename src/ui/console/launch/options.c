@@ -133,7 +133,8 @@ int launch_take_option(struct launch *launch, char **words)
             const int taken = *name ? option->parse(name, member, words) : 0;
             for (int k = 0; k < taken && !is_for_run(launch, member); k++)
                 words_add(&launch->job_options, words[k]);
-            launch->copies_folder |= launch->has_same_path || launch->read_only.length > 0;
+            launch->copies_folder |= launch->has_same_path || launch->shares_folder ||
+                                     launch->read_only.length > 0;
             if (taken > 0)
                 return taken;
         }

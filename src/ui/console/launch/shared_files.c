@@ -8,12 +8,16 @@
 #include "console/checkpoint/store.h"
 #include "console/common/out.h"
 #include "console/tasks/linked.h"
+#include "publish/host_table.h"
 #include "run/protocol/folder_client.h"
+#include "run/protocol/host_marks.h"
 #include "run/options/per_host.h"
+#include "system/clock.h"
 #include "system/file.h"
 #include "system/mapped_file.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,11 +29,14 @@ static struct {
     struct map told; /* the hashes of the messages */
     struct strbuf fault;
     char evidence[PATH_BYTES];
+    int64_t began_us; /* since 1970 */
+    bool is_lost;     /* FOLDER_LOST, in this start */
 } run;
 
 void shared_files_begin(const struct launch *launch)
 {
     run.launch = launch;
+    run.began_us = clock_read_ns(CLOCK_REALTIME) / NS_PER_US;
     map_fini(&run.told);
     strbuf_fini(&run.fault);
 }
@@ -37,6 +44,11 @@ void shared_files_begin(const struct launch *launch)
 const char *shared_files_fault(void)
 {
     return strbuf_text(&run.fault);
+}
+
+bool shared_files_are_lost(void)
+{
+    return run.is_lost;
 }
 
 static void tell(const char *message)
@@ -58,11 +70,24 @@ static void tell_of_late_host(const char *host)
     strbuf_fini(&text);
 }
 
+static void take_loss(const char *message)
+{
+    if (!run.launch->checkpoint.restarts) {
+        tell(message);
+        return;
+    }
+    if (!run.is_lost)
+        out_explain("%s", message);
+    run.is_lost = true;
+}
+
 bool shared_files_take(const struct strbuf *answer)
 {
     WORDS_EACH(word, answer) {
         if (*word == FOLDER_VERDICT || *word == FOLDER_UNFIT)
             tell(folder_answer_problem(word));
+        else if (*word == FOLDER_LOST)
+            take_loss(word + 1);
         else if (*word == FOLDER_WRITTEN && run.launch->saver && !run.launch->checkpoint.ask_copies)
             tell_of_late_host(word + 1);
     }
@@ -96,10 +121,30 @@ static void add_evidence_option(struct strbuf *options)
     words_add(options, launch->saver ? run.evidence : getenv(FOLDER_EVIDENCE));
 }
 
+/* The daemons place the tasks of `pvm -np`, and begin with this computer unless it is left out. */
+static void add_serving_host(struct strbuf *options)
+{
+    const struct launch *launch = run.launch;
+    const char *left_out = launch->has_ranks ? nullptr : job_hosts_left_out(&launch->hosts);
+    char host[256];
+    struct strbuf others = {0};
+    str_copy(host, sizeof(host),
+             host_table_name(launch->has_ranks ? launch->serving_host : pvm_mytid()));
+    if (left_out && str_equal(left_out, "."))
+        host_marks_list_usable(&launch->hosts.list, host, &others);
+    if (others.length > 0)
+        str_format(host, sizeof(host), "%.*s", (int)strcspn(others.text + 1, " "), others.text + 1);
+    text_addf(options, "--share%c%s%c--since%c%" PRId64 "%c", 0, host, 0, 0, run.began_us, 0);
+    strbuf_fini(&others);
+}
+
 /* Each computer is a site. Only MPI passes the sites' counters on. */
 void shared_files_add_options(struct strbuf *options)
 {
     const struct launch *launch = run.launch;
+    run.is_lost = false;
+    if (launch->shares_folder)
+        add_serving_host(options);
     if (launch->has_ranks)
         text_addf(options, "--ranks%c%zu%c", 0, launch->computer_count + SPARE_SITES, 0);
     else
@@ -147,7 +192,8 @@ bool shared_files_allow_resume(void)
             continue;
         text_fail(&run.fault,
                   "several hosts wrote %s, and the checkpoint has only one piece of it. Start from "
-                  "the beginning on a shared disk, or pass --per-host '%s' if any version will do",
+                  "the beginning with --share-folder or on a shared disk, or pass --per-host '%s' "
+                  "if any version will do",
                   name, name);
         out_explain("the job does not resume from %s: %s", run.launch->checkpoint.folder,
                     run.fault.text);
@@ -180,7 +226,7 @@ bool shared_files_end(const struct strbuf *answer, int status)
 {
     const struct launch *launch = run.launch;
     const bool has_succeeded = status == 0 && !launch->end_signal && !launch->has_loss;
-    const bool is_right = shared_files_take(answer);
+    const bool is_right = shared_files_take(answer) && (!run.is_lost || launch->has_loss);
     const bool is_whole = !*folder_answer_find(answer, FOLDER_FAILURE);
     if (launch->saver && !*folder_answer_find(answer, FOLDER_PIECE) && is_whole)
         shared_files_note_checkpoint(answer);

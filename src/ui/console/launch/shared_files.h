@@ -21,5 +21,7 @@ bool shared_files_end(const struct strbuf *answer, int status);
 bool shared_files_allow_resume(void);
 /* Why the result of the last launch_run() cannot be trusted, or "". */
 const char *shared_files_fault(void);
+/* True if the tasks have lost the directory of --share-folder, and --restart starts them again. */
+bool shared_files_are_lost(void);
 
 #endif

@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The holder's half. */
+#include "run/protocol/shared_mount.h"
+
+#include "system/private_mount.h"
+
+#include <stdlib.h>
+
+void shared_mount_open(struct shared_mount *mount, const char *place, const char *seen,
+                       pid_t software, struct strbuf *error)
+{
+    struct strbuf arguments = {}, answer = {};
+    words_add(&arguments, DIRECTORY_AGENT_OPTION);
+    text_append(&arguments, &mount->words);
+    text_addf(&arguments, "%s%c%s%c%ld%c", place, 0, seen, 0, (long)software, 0);
+    if (fs_child_start(&mount->agent, &arguments, &answer) == FS_SERVES)
+        mount->anchor = (pid_t)strtol(strbuf_text(&answer), nullptr, 10);
+    else
+        text_fail(error, "it cannot mount the directory for --share-folder: %s",
+                  strbuf_text(&answer));
+    if (mount->anchor)
+        private_mount_reach(mount->anchor, place, mount->reach, sizeof(mount->reach));
+    else
+        str_copy(mount->reach, sizeof(mount->reach), place);
+    strbuf_fini(&arguments);
+    strbuf_fini(&answer);
+}
+
+bool shared_mount_covers_copy(const struct shared_mount *mount)
+{
+    return mount->agent.pid && !mount->anchor;
+}
+
+void shared_mount_close(struct shared_mount *mount)
+{
+    fs_child_close(&mount->agent);
+}
