@@ -291,7 +291,7 @@ static bool may_begin_step(struct collective *call)
         return kind == STEP_RECEIVE;
     if (kind != STEP_REDUCE || !progress_is_in_background())
         return true;
-    if (schedule->op->invoke || !call->request->is_in_background) {
+    if (schedule->op->invoke || !call->request || !call->request->is_in_background) {
         progress_leave_to_program(&call->chore);
         return false;
     }
