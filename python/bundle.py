@@ -23,7 +23,7 @@ SHARED = ".3.dylib" if sys.platform == "darwin" else ".so.3"
 FILES = {"pvmd": "bin/pvmd", "pvm": "bin/pvm", "pvm-run": "bin/pvm-run",
          "libpvm3": "lib/libpvm3" + SHARED, "libgpvm3": "lib/libgpvm3" + SHARED,
          "libpvm3seal": "lib/pvm3/libpvm3seal.so", "libpvmjobs.a": "lib/libpvmjobs.a"}
-WEB = {"pvmweb": "bin/pvmweb"}  # only with libmicrohttpd
+OPTIONAL = {"pvmweb": "bin/pvmweb", "pvm-fs": "bin/pvm-fs"}  # only with libmicrohttpd; libfuse
 MPI = "lib/pvm3/mpi"  # only on 64-bit Linux
 AGENTS = "lib/pvm3/agent"
 INSTALLED_BY = "Python wheel; update it with pip"  # for `pvm version`
@@ -49,7 +49,7 @@ def targets_of(build: Path) -> set[str]:
 
 
 def files_of(build: Path) -> dict[str, str]:
-    return FILES | WEB if targets_of(build) & set(WEB) else FILES
+    return FILES | {name: OPTIONAL[name] for name in OPTIONAL.keys() & targets_of(build)}
 
 
 def compile_pvm(source: Path, build: Path) -> None:
@@ -57,7 +57,7 @@ def compile_pvm(source: Path, build: Path) -> None:
     if subprocess.call(["meson", "setup", build, source, *options]):
         sys.exit("PVM needs pkg-config, libuv, OpenSSL 3 and xxHash; on Debian and Ubuntu: "
                  "apt-get install pkg-config libuv1-dev libssl-dev libxxhash-dev libedit-dev "
-                 "libmicrohttpd-dev")
+                 "libmicrohttpd-dev libfuse3-dev")
     subprocess.check_call(["ninja", "-C", build, *(name + ".staged" for name in files_of(build)),
                            *(targets_of(build) & {"mpi-staged"})])
 

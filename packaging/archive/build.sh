@@ -57,7 +57,8 @@ build_programs() {
     # -B prefers the C library that gets security updates to the cross compiler's copy.
     configure "$build/programs" "$debian" \
         "$microhttpd/lib/pkgconfig:$openssl/lib/pkgconfig:/usr/lib/$debian/pkgconfig" \
-        "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled -Dweb=enabled
+        "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled \
+        -Dweb=enabled -Dfuse=disabled
     ninja -C "$build/programs" -j "$(nproc)" programs
 }
 

@@ -27,6 +27,7 @@ requirements:
     - pkg-config
   host:
     - libedit
+    - libfuse3
     - libmicrohttpd
     - libuv
     - openssl

@@ -136,6 +136,9 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
         assert box.run(["env/bin/pvm", "web", "--version"]).out.startswith("pvmweb ")
         assert "_runtime/bin/../lib/libmicrohttpd" in box.run(
             ["ldd", packages / "pvm/_runtime/bin/pvmweb"]).out
+    if (box.build.bin / "pvm-fs").exists():
+        assert "_runtime/bin/../lib/libfuse3" in box.run(
+            ["ldd", packages / "pvm/_runtime/bin/pvm-fs"]).out
     needs = box.run(["ldd", packages / "pvm/_runtime/bin/pvmd"]).out.splitlines()
     assert ["_runtime" in line for line in needs if "libuv" in line or "crypto" in line] == [1, 1]
 
