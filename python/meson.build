@@ -75,7 +75,7 @@ foreach name : ['common/base/arena', 'common/base/elf', 'common/base/program',
                 'compute/accounting/measure', 'compute/accounting/gpu_watch',
                 'compute/accounting/admission', 'compute/accounting/headroom',
                 'compute/resources/gpu_health', 'common/base/thresholds',
-                'common/base/size', 'common/base/utf8',
+                'common/base/size', 'common/base/software', 'common/base/utf8',
                 'compute/accounting/account_client', 'batch/durable/succession',
                 'compute/pool/demand', 'batch/jobs/tenure', 'batch/run/protocol/leader_lock']
   system_sources += meson.current_source_dir() / pvm_source / 'src' / name + '.c'

@@ -38,8 +38,8 @@ int private_mount_make(const struct private_mount *wish, struct strbuf *error);
 /* Its two steps, for a process with several folders. The second ignores |joins|. */
 int private_mount_enter(struct strbuf *error);
 int private_mount_add(const struct private_mount *wish, struct strbuf *error);
-/* After the first step: covers |folder| with a replica that also has a link to each further entry of
- * the folder |other|. */
+/* After the first step: covers |folder| with a replica that also has a link to each further entry
+ * of the folder |other|. */
 int private_mount_complete(const char *folder, const char *other, struct strbuf *error);
 /* Takes on the mounts of the process |pid|, which has called these. The rules of
  * private_mount_make() apply, but it returns -1 with errno. */
