@@ -31,6 +31,7 @@ if TYPE_CHECKING:
 LONG_CALL_MS = 50
 PARENT_CHECK_MS = 100
 LOOK_TURNS = 20  # of LONG_CALL_MS, between two looks at the files of a running call
+HINT_REQUESTS_MAX = 3
 LACKS_LIBRARY = ": cannot open shared object file"  # the words of glibc's loader
 
 
@@ -98,6 +99,11 @@ def _missing_module(error: BaseException | None) -> str | None:
     return None
 
 
+def _may_lack_software(error: BaseException) -> bool:
+    return (isinstance(error, (FileNotFoundError, ImportError)) or type(error) is OSError or
+            "subprocess:CalledProcessError" in class_names(type(error)))
+
+
 def _has_left_import(error: BaseException) -> bool:
     from traceback import walk_tb
     return any(frame.f_code.co_name == "<module>" and frame.f_globals.get("__spec__")
@@ -109,6 +115,8 @@ class HostRunner(Runner):
     _verdicts.py."""
 
     has_failed = False  # also within a chunk
+    _hints: list[str] = []
+    _hint_requests = 0
 
     def reject(self, problem: str) -> NoReturn:
         """The client ends this worker, also if the call catches the error."""
@@ -117,6 +125,14 @@ class HostRunner(Runner):
 
     def reject_quietly(self, problem: str) -> None:
         self.channel.tell(p.REJECTED, problem, self.has_begun)
+
+    def _add_hints(self, error: BaseException) -> None:
+        """A function may raise such errors for many items, so only the first ones wait."""
+        if self._hint_requests < HINT_REQUESTS_MAX and self.channel.tell(p.HINTS):
+            self._hint_requests += 1
+            self._hints = self.channel.expect(p.HINTS)
+        for hint in self._hints:
+            error.add_note(hint)
 
     def failure(self, error: BaseException) -> Failure:
         self.has_failed = True
@@ -134,6 +150,8 @@ class HostRunner(Runner):
         if module and not (self.importer.is_with_client or _launch.has_travelled(sys.prefix)):
             maker = "ActorOptions" if self.setup.is_actor else "Executor"
             error.add_note(f"install it on that host, or give ship=True to pvm.{maker}")
+        if _folder.is_watched and _may_lack_software(error):
+            self._add_hints(error)
         return super().failure(error)
 
 

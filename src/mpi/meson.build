@@ -77,7 +77,8 @@ if platform == 'linux'
     '../common/system/linux/open_hook.c', '../common/system/linux/open_hook_descriptors.c',
     '../common/system/linux/open_hook_fortran.c', '../common/system/linux/open_hook_r.c',
     '../common/system/linux/open_hook_programs.c', '../common/system/linux/open_library.c',
-    '../common/system/linux/open_tracks.c', link_depends: open_map,
+    '../common/system/linux/open_hook_loads.c', '../common/system/linux/open_tracks.c',
+    link_depends: open_map,
     gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir,
     kwargs: hook_options + {
       'c_args': hook_options['c_args'] + cc.get_supported_arguments('-mno-outline-atomics'),

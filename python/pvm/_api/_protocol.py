@@ -95,6 +95,7 @@ TAGS = 2**30
 USED = 80  # from a worker, ahead of the values of a call: a Used
 SYNCED = 81  # to it: its copy equals the user's directory again
 SPAWNED = 82  # from it: the hosts on which a call has spawned tasks
+HINTS = 83  # from it: a call may have missed software; to it: a list of notes for the exception
 # From `pvm runs` and `pvm web`: bytes for _status.py.
 QUESTION = 90
 

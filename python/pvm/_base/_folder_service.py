@@ -20,7 +20,7 @@ from . import _folder, _launch, _lifetime, _session
 from ._locks import RLock
 
 # The codes of an answer.
-FAILURE, VALUE, HOST, BARE, UNFIT, VERDICT, BACK, OPEN, CLASH = list("EVHAITBOC")
+FAILURE, VALUE, HOST, BARE, UNFIT, VERDICT, BACK, OPEN, CLASH, HINT = list("EVHAITBOCN")
 Answer = defaultdict[str, list[str]]  # the texts for each code
 Files = list[tuple[str, str]]  # host and name; the user's own folder has the host ""
 

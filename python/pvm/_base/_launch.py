@@ -235,7 +235,7 @@ def explain_failure(host: str, output: str) -> str:
     """Why a Python process on `host` ended at its start, judging by its output."""
     remedy = f"install it there or leave {host} out"
     ways = (f"give ship=True in a venv or conda environment, install {PYTHON_NAME} there, or name "
-            "its command by the host option python=")
+            "its command by the host option python=; `pvm check` shows whether it can use yours")
     if found := re.search(r"^pvm-other-python (\S+)$", output, re.M):
         return f"{host} has Python {found[1]}, this is {PYTHON}; {ways}"
     if dialect := _released_dialect(output):

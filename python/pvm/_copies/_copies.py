@@ -8,8 +8,8 @@ from typing import NamedTuple
 from .. import errors, lib
 from .._api import _protocol as p
 from .._base import _folder_service
-from .._base._folder_service import (BACK, CLASH, FAILURE, UNFIT, VERDICT, Answer, Files, Service,
-                                     pairs)
+from .._base._folder_service import (BACK, CLASH, FAILURE, HINT, UNFIT, VERDICT, Answer, Files,
+                                     Service, pairs)
 from .._serialize._modules import name_some
 from ._stale import Copy
 
@@ -46,6 +46,7 @@ class Copies(Service):
         self._made_ns = time.time_ns() - CLOCK_STEP_NS
         self._copies: dict[str, Copy] = {}  # by host
         self._unfit: dict[str, Outcome] = {}
+        self._hints: dict[str, list[str]] = {}  # by host
         super().__init__(user, options)
 
     def _copy_on(self, host: str) -> Copy:
@@ -105,6 +106,13 @@ class Copies(Service):
                 outcomes[host] = Outcome(failure="\n".join(own))
             self._copy_on(host).note_settled(back)
         return outcomes
+
+    def explain(self, host: str) -> list[str]:
+        """Blocks. Returns all hints on the software of `host`; the service gives each only once."""
+        with self.lock:
+            self._take_answer(answer := self.ask("explain", host), ())
+            self._hints.setdefault(host, []).extend(answer[HINT])
+            return self._hints[host]
 
     def settle(self, reports: list[tuple[p.Used, int]]) -> dict[str, Outcome]:
         """Blocks. Each report has the time of its call's submit."""

@@ -233,6 +233,13 @@ class FolderEngine(Engine):
         elif worker and worker.tid not in self.verdicts.rejected:
             self._settling.take_report(worker, *message.obj)
 
+    def send_hints(self, tid: int) -> None:
+        def explain(channel: p.Channel, copies: Copies, host: str) -> None:
+            channel.send(tid, p.HINTS, copies.explain(host))
+        if not self.copies:
+            return super().send_hints(tid)
+        self.request(explain, self.copies, _session.host_name(tid))
+
     def handle_judged(self, messages: list[Message]) -> None:
         if not self._settling.failures:
             return super().handle(messages)

@@ -98,8 +98,9 @@ class Place(NamedTuple):
 class Installer:
     """Any thread may call."""
 
-    def __init__(self, environment: "Environment | None" = None) -> None:
-        self.environment = environment
+    def __init__(self, environment: "Environment | None" = None,
+                 heeds_python_option: bool = True) -> None:
+        self.environment, self._heeds_python_option = environment, heeds_python_option
         self._places: dict[str, Place] = {}
         self._commands: dict[str, str] = {}  # of python=, by host
         self._lacking: set[str] = set()
@@ -115,7 +116,8 @@ class Installer:
     def _own_python(self, host: str) -> Place:
         """The first call for a host asks that host."""
         if (command := self._commands.get(host)) is None:
-            command = self._commands[host] = _launch.python_option(host)
+            command = _launch.python_option(host) if self._heeds_python_option else ""
+            self._commands[host] = command
         return Place("", command=command) if command else Place(_launch.interpreter())
 
     def place(self, host: str) -> Place | None:

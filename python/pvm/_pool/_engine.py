@@ -754,6 +754,12 @@ class Engine(Loop):
         self.interrupts.time_limits.pop(tid, None)
         self.results.take_offer(tid, self._remotes[tid].place, offer)
 
+    def _take_hints(self, tid: int) -> None:
+        self.send_hints(tid)
+
+    def send_hints(self, tid: int) -> None:
+        self.channel.send(tid, p.HINTS, [])
+
     def _take_fingerprint(self, tid: int, number: int, fingerprint: object) -> None:
         if call := self.pool.calls.get(number):
             call.fingerprint = fingerprint
@@ -772,6 +778,7 @@ _FROM_WORKER: Handlers = {
     p.WANT_DATA: Engine._take_want_data,
     p.OFFER: Engine._take_offer,
     p.FINGERPRINT: Engine._take_fingerprint,
+    p.HINTS: Engine._take_hints,
     p.LACKS: lambda engine, *fields: engine._missing.report(*fields),
     p.SOUGHT: lambda engine, *fields: engine._missing.answer(*fields),
 }

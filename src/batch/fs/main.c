@@ -9,7 +9,7 @@
 #include "fs/software/agent.h"
 #include "fs/software/server.h"
 #include "run/protocol/shared_mount.h"
-#include "run/software/borrowed.h"
+#include "run/software/remedy.h"
 
 #include <stdio.h>
 
@@ -27,6 +27,7 @@ static const struct role {
 } roles[] = {
     {"--version", 0, print_version},
     {SOFTWARE_TRIAL_OPTION, 1, software_trial_main},
+    {SOFTWARE_CHECK_OPTION, 1, software_check_main},
     {SOFTWARE_AGENT_OPTION, 1, software_agent_main},
     {SOFTWARE_SERVER_OPTION, 1, software_server_main},
     {DIRECTORY_AGENT_OPTION, MOUNT_WORDS, directory_agent_main},

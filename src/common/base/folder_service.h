@@ -30,6 +30,7 @@
  *     --evidence FILE     keeps what only the user's computer can judge; there it is judged
  *     --own-packages      Python's packages are not compared
  *     --software CHOICE   offers the user's software; CHOICE is "mine", "host" or ""
+ *     --ship              hosts that do not mount her environment get a copy of it
  *     --runs WORD         a program or script of the command, for that offer
  *     --watch             hosts report the first change of their copy, whose loss is then a failure
  *     --warned            an earlier start has printed the warning about such a change
@@ -50,6 +51,7 @@
  *     result NAME    an earlier start has written this file, so copies get it despite .pvmignore
  *     judge HOSTS    judges what the tasks have used so far; without HOSTS on all hosts
  *     settle HOSTS   the same; then it fetches from those that are not FOLDER_UNFIT
+ *     explain HOSTS  work has failed there, or without HOSTS somewhere; gives each new FOLDER_HINT
  *     discard HOSTS  the changes that these copies hold never come back, and nothing is judged
  *     fetch HOSTS    brings back what has changed in all copies, and puts it on the disk
  *     sync HOSTS     the same without open files; then the copies get the present folder
@@ -124,6 +126,7 @@ enum folder_answer {
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
     FOLDER_LOST = 'L',    /* a message: tasks have lost the directory of --share */
+    FOLDER_HINT = 'N',    /* a message: software may have caused a failure */
     FOLDER_BACK = 'B',    /* a pair: that change has come back */
     FOLDER_PIECE = 'P',   /* the name of a file that lacks what another host has written to it */
     FOLDER_CLASH = 'C',   /* a pair: another computer has changed it too, before this sync */

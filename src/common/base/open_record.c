@@ -12,7 +12,14 @@ enum {
 };
 
 /* The bits of an entry's |progress|. */
-enum { HAS_BEGUN = 1, IS_USED = 2, AWAITS_OVERWRITE = 4, AWAITS_APPEND = 8, IS_EXEMPT = 16 };
+enum {
+    HAS_BEGUN = 1,
+    IS_USED = 2,
+    AWAITS_OVERWRITE = 4,
+    AWAITS_APPEND = 8,
+    IS_EXEMPT = 16,
+    IS_LACK = 32
+};
 
 void open_record_init(struct open_record *record, uint32_t site, uint32_t site_count)
 {
@@ -182,9 +189,10 @@ struct open_entry *open_record_find(struct open_record *record, size_t mapped_by
     return added;
 }
 
-static bool is_used(const struct open_record *record, const struct open_entry *entry)
+static bool has_progress(const struct open_record *record, const struct open_entry *entry,
+                         uint32_t bit)
 {
-    return entry->progress & IS_USED && open_entry_name(record, entry)[entry->name_length] == '\0';
+    return entry->progress & bit && open_entry_name(record, entry)[entry->name_length] == '\0';
 }
 
 static size_t readable_bytes(const struct open_record *record)
@@ -197,19 +205,25 @@ const struct open_entry *open_record_lookup(const struct open_record *record, co
 {
     struct search search = begin_search(record, name, strlen(name));
     const struct open_entry *entry = follow_links(record, readable_bytes(record), &search);
-    return entry && is_used(record, entry) ? entry : nullptr;
+    return entry && has_progress(record, entry, IS_USED) ? entry : nullptr;
 }
 
-const struct open_entry *open_record_next(const struct open_record *record,
-                                          const struct open_entry *entry)
+static const struct open_entry *next_with(const struct open_record *record,
+                                          const struct open_entry *entry, uint32_t bit)
 {
     do {
         const size_t at = entry ? (size_t)((const char *)entry - (const char *)record) +
                                       entry->size_bytes
                                 : FIRST_ENTRY;
         entry = entry_at(record, at, readable_bytes(record));
-    } while (entry && !is_used(record, entry));
+    } while (entry && !has_progress(record, entry, bit));
     return entry;
+}
+
+const struct open_entry *open_record_next(const struct open_record *record,
+                                          const struct open_entry *entry)
+{
+    return next_with(record, entry, IS_USED);
 }
 
 const struct open_entry *open_record_next_changed(const struct open_record *record,
@@ -221,6 +235,25 @@ const struct open_entry *open_record_next_changed(const struct open_record *reco
         entry = open_record_next(record, entry);
     while (entry && entry->change_count <= since);
     return entry;
+}
+
+/* ---- missing software ---- */
+
+const char *open_record_next_lack(const struct open_record *record, enum open_lack kind,
+                                  const struct open_entry **entry)
+{
+    constexpr size_t kind_at = sizeof(OPEN_LACK_PREFIX) - 1;
+    while ((*entry = next_with(record, *entry, IS_LACK))) {
+        const char *name = open_entry_name(record, *entry);
+        if ((*entry)->name_length > kind_at && name[kind_at] == (char)kind)
+            return name + kind_at + 1;
+    }
+    return nullptr;
+}
+
+void open_entry_mark_lack(struct open_entry *entry)
+{
+    entry->progress |= IS_LACK;
 }
 
 /* ---- events ---- */

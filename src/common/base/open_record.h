@@ -215,6 +215,27 @@ static inline const char *open_entry_name(const struct open_record *record,
     return (const char *)(entry->clocks + (size_t)OPEN_CLOCKS * record->site_count);
 }
 
+/* ---- missing software ---- */
+
+/* These notes are entries that the functions above do not show. Their name is OPEN_LACK_PREFIX, an
+ * enum open_lack, and a text. */
+#define OPEN_LACK_PREFIX "//"
+
+enum open_lack {
+    OPEN_LACKS_FILE = 'F', /* a path in the system's directories of software */
+    /* dlopen() has failed. The lines are its argument, which is absolute if it has a slash; the
+     * file that has called it; the program; and LD_LIBRARY_PATH. */
+    OPEN_LACKS_LIBRARY = 'L',
+    OPEN_HAS_LIBRARY = 'H' /* after such a failure, that process has loaded this last name */
+};
+
+/* Advances |entry|, which begins as nullptr, to the next note of that |kind|. Returns its text, or
+ * nullptr at the end. */
+const char *open_record_next_lack(const struct open_record *record, enum open_lack kind,
+                                  const struct open_entry **entry);
+/* For the writer of such a note, after open_record_find(). */
+void open_entry_mark_lack(struct open_entry *entry);
+
 /* ---- writing ---- */
 
 enum open_event {

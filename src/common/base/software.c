@@ -91,6 +91,14 @@ const char *software_find_command(const struct software_offer *offer, enum softw
     return nullptr;
 }
 
+const char *software_find_shipped(const struct software_offer *offer, const char *file)
+{
+    if (find_among(offer, SOFTWARE_SHIPPED, file))
+        return file;
+    const char *command = software_find_command(offer, SOFTWARE_USES_ENVIRONMENT, file);
+    return command && find_among(offer, SOFTWARE_SHIPPED, command) ? command : nullptr;
+}
+
 /* ---- the choice ---- */
 
 static bool spells(const char *word, const char *lower)

@@ -14,6 +14,7 @@
 
 #define FS_PROGRAM "pvm-fs"
 #define SOFTWARE_SEPARATOR "\x1e"
+#define SOFTWARE_KIND_FORMAT "%s on %s" /* the sysname and machine of uname(2) */
 /* The offer, for a process that sees her software. A launch of its own passes that offer on. */
 #define SOFTWARE_VARIABLE "PVMFOLDERSOFTWARE"
 /* pvm-fs OPTION OFFER prints the digit of the enum software_use that this host would have. */
@@ -21,6 +22,9 @@
 #define SOFTWARE_DETACHED_REFUSAL                                                                  \
     "a detached run cannot use your software, because this computer may be closed; leave out "     \
     "--detach or --software mine"
+#define SOFTWARE_DETACHED_SHIP_REFUSAL                                                             \
+    "a detached run cannot fetch your environment, because this computer may be closed; leave "    \
+    "out --detach or --ship"
 
 enum software_word {
     SOFTWARE_ORIGIN = 'O',   /* the tid of a task on her computer */
@@ -34,6 +38,8 @@ enum software_word {
     SOFTWARE_PVM_RUN = 'R',          /* the path of that program */
     SOFTWARE_PVM_LIBRARIES = 'L',    /* the directory of her libpvm3 */
     SOFTWARE_BASE = 'B',             /* the real path of the Python on which her venv is built */
+    SOFTWARE_SHIPPED = 'H',          /* under --ship, a path of the environment that hosts get */
+    SOFTWARE_SENDER = 'M', /* then the directory with the Python package pvm, which sends it */
     /* A host can check these beforehand. */
     SOFTWARE_COMMAND = 'C', /* the path of an installed program that the command runs */
     SOFTWARE_PYTHON = 'Y',  /* the path of its Python */
@@ -72,6 +78,8 @@ const char *software_find_root(const struct software_offer *offer, enum software
 /* Returns her command that has the last name of |file| and lies in a root, or nullptr. */
 const char *software_find_command(const struct software_offer *offer, enum software_use use,
                                   const char *file);
+/* The same for the environment of --ship, but |file| itself if it lies in that. */
+const char *software_find_shipped(const struct software_offer *offer, const char *file);
 
 /* Reads "mine" or "host", in any letter case. Anything else, and nullptr, is automatic. */
 enum software_choice software_read_choice(const char *word);

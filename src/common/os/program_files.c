@@ -131,15 +131,22 @@ static bool is_library_at(const char *path, const char *wanted)
 }
 
 /* glibc's cache has each path as a string. */
-bool program_files_loader_has(const char *name)
+bool program_files_find_in_loader(const char *name, char *path, size_t size_bytes)
 {
     struct strbuf cache = {0};
     bool is_listed = false;
     file_read(LOADER_CACHE, SIZE_MAX, &cache);
     for (size_t at = 0; !is_listed && at < cache.length; at += strlen(cache.text + at) + 1)
-        is_listed = is_library_at(cache.text + at, name);
+        is_listed = is_library_at(cache.text + at, name) &&
+                    str_copy(path, size_bytes, cache.text + at) == 0;
     strbuf_fini(&cache);
     return is_listed;
+}
+
+bool program_files_loader_has(const char *name)
+{
+    char path[PATH_BYTES];
+    return program_files_find_in_loader(name, path, sizeof(path));
 }
 
 bool program_files_are_of_host(const char *path)

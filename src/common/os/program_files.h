@@ -50,6 +50,8 @@ bool program_files_are_trusted_with(const char *path, uid_t installer);
 bool program_files_are_of_host(const char *path);
 /* True if the loader's cache lists the library |name|, which may be an absolute path. */
 bool program_files_loader_has(const char *name);
+/* The same, and it writes the library's |path|. */
+bool program_files_find_in_loader(const char *name, char *path, size_t size_bytes);
 /* False if each host has its own of the program at the absolute |path|: it is root's, PVM's, an
  * installed interpreter, or part of a conda environment or a venv. */
 bool program_files_belong_to_user(const char *path, const char *home);

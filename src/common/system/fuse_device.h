@@ -16,6 +16,8 @@ enum { FUSE_DEVICE_MAP_TO_READ = 0x70e0, FUSE_DEVICE_MAP_TO_WRITE };
 /* Mounts at the directory |path|, after private_mount_enter() of system/private_mount.h. Returns
  * the descriptor that gets the requests, or -1 with cause and remedy in |error|. */
 int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error);
+/* True if this user can open the device, as fusermount3(1) must. */
+bool fuse_device_is_usable(void);
 /* True if the thread of a request has been killed, or exits. It cannot end until it has an
  * answer. */
 bool fuse_device_caller_is_killed(pid_t thread);

@@ -15,7 +15,8 @@
  *
  * These are left out:
  *   - /proc, /sys, /dev, and Python's __pycache__, where a read counts for the module's source;
- *   - misses in the system's directories, such as /usr and /etc;
+ *   - misses in the system's directories, such as /usr and /etc; the library keeps those of
+ *     software apart, with the failures of dlopen() (enum open_lack);
  *   - hits on root's files outside the home, except on programs that are executed, and on the
  *     top-level modules of site-packages and dist-packages. For root itself, only the files in the
  *     system's directories count as such.

@@ -125,7 +125,8 @@ def test_a_hostfile_json_and_a_folder_that_is_not_there(lab):
     lab.bed.sh("home", "mkdir /tmp/only-here")
     hostfile = write(lab.machine.tmp / "hosts", "home\nnorth\n&shut\nlocal\n")
     check = Check(lab, hostfile, "--json", folder="/tmp/only-here")
-    check.rows = [tuple(row.values()) for row in json.loads(check.out)["steps"]]
+    check.rows = [tuple(row.values())
+                  for row in json.loads(check.out)["steps"] if row["step"] in STEPS]
     check.expect("home", "-", name="this computer")
     check.expect("north", "ok ok ok ok - ok ok note ok", folder="sends a copy")
     check.expect("home-1", "- - ok ok - ok ok ok ok")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Ranks and tasks on compute nodes that do not see the user's directory."""
 import shlex
+import sys
 
 import pytest
 
@@ -36,6 +37,17 @@ def test_files_of_their_own_come_back(site, command):
     outcome, project = launch(site, ["c1", "c2"], command, WRITES)
     assert outcome.status == 0, outcome
     assert len(list(project.glob("out.*"))) == 2
+
+
+def test_each_node_learns_where_ship_has_put_her_environment(site):
+    if not (site.build.folder / "python/pvm/_core.abi3.so").exists():
+        pytest.skip("the Python package needs Python's headers and a build without sanitizers")
+    venv = site.tmp / "venv"
+    site.run([sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", venv])
+    env = dict(site.env, VIRTUAL_ENV=str(venv), PATH=f"{venv}/bin:{site.env['PATH']}",
+               PYTHONPATH=str(site.build.folder / "python"))
+    outcome, _ = launch(site, ["c1", "c2"], f"{RANKS} --ship", "command -v python", env)
+    assert (outcome.status, outcome.out) == (0, f"{venv}/bin/python\n" * 2), outcome
 
 
 def test_the_directory_may_be_on_the_disk_of_a_jobs_first_node(site):

@@ -143,3 +143,13 @@ int software_trial_main(char **words)
     anchor_fini(&agent.anchor);
     return 0;
 }
+
+int software_check_main(char **words)
+{
+    static struct agent agent;
+    int device_fd = make_namespace(&agent, *words);
+    fd_close(&device_fd);
+    anchor_fini(&agent.anchor);
+    holder_tell(FS_DECLINES, "%s", strbuf_text(&agent.error));
+    return 0;
+}

@@ -10,5 +10,7 @@
 int software_agent_main(char **words);
 /* SOFTWARE_TRIAL_OPTION: the agent's first steps, as far as they need no other computer. */
 int software_trial_main(char **words);
+/* The same for a holder, which is told only what has hindered it. */
+int software_check_main(char **words);
 
 #endif

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A host has a command if it has her path, or that name in the PATH of its login. */
+/* Gathers the facts for software_decide(). */
 #include "fs/software/choice.h"
 
 #include "base/environment.h"
 #include "base/program.h"
-#include "os/spawn.h"
 #include "run/software/offer.h"
 #include "run/software/versions.h"
 #include "run/util/system.h"
@@ -15,13 +14,6 @@
 #include <stdlib.h>
 
 extern char **environ;
-
-static bool find_own(const char *command, char path[PATH_BYTES])
-{
-    const char *search = getenv("PATH");
-    return spawn_find(command, "", path, PATH_BYTES) == 0 ||
-           (search && spawn_find(program_last_name(command), search, path, PATH_BYTES) == 0);
-}
 
 /* A venv's link leads to python3, which must be her version here too. */
 static bool has_base(const struct software_offer *offer)
@@ -52,7 +44,7 @@ static void look_at_commands(const struct software_offer *offer, struct software
             facts->runs_from_environment = true;
             facts->lacks_environment |= !file_is_executable(command);
         } else {
-            facts->lacks_command |= !find_own(command, path);
+            facts->lacks_command |= !offer_find_own(command, path);
         }
     }
 }
@@ -72,7 +64,7 @@ static struct software_facts gather_facts(const struct software_offer *offer)
         .has_base = has_base(offer)};
     look_at_commands(offer, &facts);
     facts.has_other_packages = !facts.lacks_environment && !facts.lacks_command &&
-                               find_own(software_word(offer, SOFTWARE_PYTHON), python) &&
+                               offer_find_own(software_word(offer, SOFTWARE_PYTHON), python) &&
                                versions_differ(offer, python);
     return facts;
 }

@@ -183,10 +183,8 @@ static void discard_attempt(const struct dispatch *dispatch, struct job *job)
     remotes_release_kept(&dispatch->workers, job);
     dispatch->store->discard(dispatch->store->self, job);
     strbuf_fini(&job->result.reason);
-    strbuf_fini(&job->judged.outdated);
-    strbuf_fini(&job->judged.failure);
     job->result = (struct result){0};
-    job->judged = (struct judged_attempt){0};
+    verdicts_forget(job);
     job->is_printed = job->has_bad_verdict = false;
     job->position = job->stored_end = 0;
     job->sent_bytes = job->block ? block_sent_bytes(job->block) : 0;
@@ -270,6 +268,8 @@ static void job_done(struct dispatch *dispatch, const struct pvmjobs_status *sta
             dispatch->done_count++;
         if (status->state != PVMJOBS_SUCCEEDED)
             dispatch->failed_count++;
+        if (status->state == PVMJOBS_FAILED)
+            verdicts_tell_hints(&dispatch->verdicts);
         if (status->state == PVMJOBS_CANCELLED)
             dispatch->unrun_count++;
     } else if (job->result.slot) {

@@ -136,6 +136,7 @@ static bool take_evidence(struct verdicts *verdicts, struct remote *remote, stru
     if (verdict == VERDICT_BAD_READ && verdicts->plan->options->launch)
         verdict = VERDICT_BAD; /* its tasks may have run on any host */
     verdicts_describe(record.number, &findings, &text);
+    text_append(&verdicts->hints, &findings.hints);
     if (verdict != VERDICT_GOOD)
         keep_verdict(verdicts, remote, record.number, verdict, strbuf_text(&text));
     if (verdict != VERDICT_BAD_READ && findings.deferred.length > 0)
@@ -264,6 +265,20 @@ bool verdicts_repeat(const struct verdicts *verdicts, const struct remote *remot
     return false;
 }
 
+void verdicts_forget(struct job *job)
+{
+    strbuf_fini(&job->judged.outdated);
+    strbuf_fini(&job->judged.failure);
+    job->judged = (struct judged_attempt){};
+}
+
+void verdicts_tell_hints(struct verdicts *verdicts)
+{
+    WORDS_EACH(hint, &verdicts->hints)
+        display_say(verdicts->display, "%s", hint);
+    strbuf_fini(&verdicts->hints);
+}
+
 void verdicts_describe(uint64_t job, const struct findings *findings, struct strbuf *text)
 {
     WORDS_EACH(message, &findings->messages) {
@@ -277,5 +292,6 @@ void verdicts_describe(uint64_t job, const struct findings *findings, struct str
 void verdicts_fini(struct verdicts *verdicts)
 {
     stale_fini(&verdicts->stale);
+    strbuf_fini(&verdicts->hints);
     strbuf_fini(&verdicts->last_loss);
 }

@@ -26,6 +26,7 @@ struct verdicts {
     struct stale_files stale;
     bool has_host_apart; /* one that does not share the user's files has come */
     bool has_told;
+    struct strbuf hints;     /* word list: they wait for a job that fails for good */
     struct strbuf last_loss; /* the |verdict| of the last host that was lost */
 };
 
@@ -46,6 +47,10 @@ bool verdicts_discard(const struct remote *remote, const struct job *job);
 /* When the result of |job| has come. Returns true if the job is to run again without that result.
  * Otherwise a bad verdict makes the result a failure, and sets |has_bad_verdict|. */
 bool verdicts_repeat(const struct verdicts *verdicts, const struct remote *remote, struct job *job);
+/* Frees what |job| has of its last attempt. */
+void verdicts_forget(struct job *job);
+/* Call it when a job has failed for good. */
+void verdicts_tell_hints(struct verdicts *verdicts);
 /* Appends the |findings| against |job| as sentences. */
 void verdicts_describe(uint64_t job, const struct findings *findings, struct strbuf *text);
 void verdicts_fini(struct verdicts *verdicts);

@@ -284,6 +284,15 @@ static void send_report(struct agent *agent, bool has_ended, const struct baseli
     strbuf_fini(&report);
 }
 
+static void send_explanation(struct agent *agent)
+{
+    struct strbuf evidence = {0};
+    site_explain(&agent->site, &evidence);
+    record_put(&agent->sender.batch, (enum record_type)COPY_EXPLAIN, 0, strbuf_text(&evidence),
+               evidence.length);
+    strbuf_fini(&evidence);
+}
+
 /* look_at_users() must still find them, to tell of the last. */
 static uint64_t count_ended_users(const struct agent *agent)
 {
@@ -463,6 +472,9 @@ static void take_record(struct agent *agent, const struct record *record)
         agent->asked_us = record->number;
         send_report(agent, rd_left(&record->body) > 0, nullptr);
         break;
+    case COPY_EXPLAIN:
+        send_explanation(agent);
+        break;
     case COPY_RECALL:
         begin_return(agent, (unsigned)record->number);
         break;
@@ -532,6 +544,7 @@ int agent_serve(int service)
     agent.service = service;
     agent.look_us = NEVER;
     agent.tree.place = place;
+    agent.site.software = &agent.software;
     sender_init(&agent.sender);
     place->batch = &agent.sender.batch;
     place->setup.returns_new_files = true;

@@ -13,6 +13,7 @@
 #include "run/copies/site.h"
 #include "run/copies/visit.h"
 #include "run/software/borrowed.h"
+#include "run/software/shipping.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/loader/load.h"
@@ -259,6 +260,25 @@ static void choose_command(const struct borrowed *software, char **word)
         *word = (char *)command;
 }
 
+/* Leads the |command| and the variables into the host's copy of her environment. */
+static void enter_shipment(const struct borrowed *software, char **command)
+{
+    static struct strbuf variables;
+    const char *hers = software_find_shipped(&software->offer, *command);
+    if (hers)
+        *command = (char *)hers;
+    for (char **word = command; *word; word++) {
+        struct strbuf moved = {0};
+        if (shipping_move(&software->offer, software->shipped, *word, &moved))
+            *word = moved.text;
+        else
+            strbuf_fini(&moved);
+    }
+    shipping_list_variables(&software->offer, software->shipped, environ, &variables);
+    WORDS_EACH(variable, &variables)
+        need_memory(putenv((char *)variable) == 0);
+}
+
 /* ---- variables ---- */
 
 static void reveal_variables(const struct entry *entry)
@@ -329,6 +349,8 @@ static void move_variables(const struct entry *entry)
     place.copy.scratch = &place.scratch;
     keep_cache(&place);
     text_append(&place.kept_paths, &entry->software.roots);
+    if (*entry->software.shipped)
+        words_add(&place.kept_paths, entry->software.shipped);
     if (entry->is_copy) {
         words_add(&place.folders, entry->address.source);
         text_append(&place.folders, &entry->address.names);
@@ -348,7 +370,6 @@ static bool is_bare_home(const struct entry *entry)
 static void set_variables(const struct entry *entry)
 {
     static struct strbuf ceiling;
-    reveal_variables(entry);
     if (!entry->address.has_same_path && !is_bare_home(entry))
         move_variables(entry);
     set_variable(FOLDER_HERE, entry->seen);
@@ -387,10 +408,11 @@ static void prepare_task(struct entry *entry, char **command)
         unsetenv(FOLDER_VARIABLE);
     else if (!entry->is_waived)
         (void)site_enter(&entry->watch, &entry->address, entry->real);
-    if (keeps_its_start(entry)) {
-        reveal_variables(entry);
+    reveal_variables(entry);
+    if (*entry->software.shipped)
+        enter_shipment(&entry->software, command);
+    if (keeps_its_start(entry))
         return;
-    }
     for (char **word = command; *word; word++)
         if (word == command || is_provided(entry, *word))
             choose_file(entry, word);

@@ -153,6 +153,22 @@ void host_copy_ask_report(struct host_copy *copy, bool has_ended)
     copy->awaited_reports++;
 }
 
+void host_copy_ask_cause(struct host_copy *copy)
+{
+    if (!copy->hub->judge || copy->is_closing || copy->is_discarded ||
+        copy->place.length + copy->shared.length == 0)
+        return;
+    copy_put(&copy->sender.batch, COPY_EXPLAIN, 0, "");
+    copy->awaited_reports++;
+}
+
+static void take_cause(struct host_copy *copy, const struct record *record)
+{
+    if (copy->awaited_reports > 0)
+        copy->awaited_reports--;
+    verdicts_take_cause(copy->hub, copy->host, record->body);
+}
+
 static void take_report(struct host_copy *copy, const struct record *record)
 {
     if (copy->awaited_reports > 0)
@@ -352,6 +368,9 @@ void host_copy_take(struct host_copy *copy, const struct record *record)
         break;
     case COPY_REPORT:
         take_report(copy, record);
+        break;
+    case COPY_EXPLAIN:
+        take_cause(copy, record);
         break;
     case COPY_ENDED:
         copy->ended_count = record->number;

@@ -69,6 +69,8 @@ void host_copy_abandon(struct host_copy *copy);
 void host_copy_recall(struct host_copy *copy, unsigned flags);
 /* Does nothing if it has no site. The tasks' work |has_ended| as for witness_testify(). */
 void host_copy_ask_report(struct host_copy *copy, bool has_ended);
+/* Work has failed there. The hints go into the answer. */
+void host_copy_ask_cause(struct host_copy *copy);
 /* Ends its agent. The changes that the copy holds never come back. */
 void host_copy_discard(struct host_copy *copy);
 /* Brings its last files and report, and lets its agent quit. */

@@ -3,6 +3,7 @@
 #include "run/copies/hub.h"
 
 #include "run/software/offer.h"
+#include "run/software/shipping.h"
 #include "run/util/tree.h"
 
 #include <pvm3.h>
@@ -23,6 +24,7 @@ void hub_answer(struct hub *hub, enum folder_answer code, const char *host, cons
 void hub_offer_software(struct hub *hub)
 {
     int host_count = 0;
+    struct strbuf error = {0};
     if (!hub->software_choice)
         return;
     pvm_config(&host_count, nullptr, nullptr);
@@ -30,9 +32,15 @@ void hub_offer_software(struct hub *hub)
                                        .runs = &hub->runs,
                                        .per_host = &hub->per_host,
                                        .has_ranks = hub->judge_plan.work == WORK_RANKS,
+                                       .ships = hub->ships,
                                        .compares_packages = host_count > 1 &&
                                                             !hub->judge_plan.keeps_own_packages};
     offer_make(&plan, &hub->software);
+    if (hub->ships)
+        shipping_offer(&hub->software, &error);
+    if (error.length > 0)
+        hub_answer(hub, FOLDER_FAILURE, nullptr, error.text);
+    strbuf_fini(&error);
     offer_set_origin(&hub->software, hub->tid);
     hub->address.software = strbuf_text(&hub->software);
 }

@@ -25,6 +25,7 @@ struct hub {
     bool watches_early;          /* --watch-early */
     struct strbuf per_host;      /* word list: the patterns of that option */
     const char *software_choice; /* --software */
+    bool ships;                  /* --ship */
     struct strbuf runs;          /* word list: the values of that option */
     struct strbuf software;      /* the offer in |address| */
     const char *serving_host;    /* --share */

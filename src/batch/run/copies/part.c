@@ -74,7 +74,8 @@ bool part_find_source(const struct folder_address *address, char path[PATH_BYTES
 
 uint64_t part_software_key(const struct folder_address *address)
 {
-    const char *daemon = settings_text(SETTING_PVMSOCK);
+    const bool is_on_node = settings_text(SETTING_PVMAGENT); /* each task has its own socket */
+    const char *daemon = is_on_node ? "node" : settings_text(SETTING_PVMSOCK);
     return hash_text(folder_address_key(address), daemon ? daemon : "");
 }
 

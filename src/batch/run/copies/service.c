@@ -374,6 +374,23 @@ static void settle_hosts(struct fleet *fleet, const char *hosts)
         answer_clashes(copy);
 }
 
+/* A host on which a launcher's task could not start has no agent yet. */
+static void ask_causes(struct fleet *fleet, const char *hosts)
+{
+    char name[PATH_BYTES];
+    for (const char *at = hosts; fleet->hub.site.plan.has_order && *at; at += strspn(at, " ")) {
+        at += strlen(path_format(name, "%.*s", (int)strcspn(at, " "), at));
+        const int tid = host_table_tid(name);
+        if (tid > 0 && tid != pvm_tidtohost(fleet->hub.tid))
+            fleet_provide(fleet, tid);
+    }
+    fleet_serve_hosts(fleet, hosts);
+    FLEET_EACH(copy, fleet)
+    if (is_named(copy, hosts))
+        host_copy_ask_cause(copy);
+    fleet_serve_hosts(fleet, hosts);
+}
+
 static void discard_hosts(struct fleet *fleet, const char *hosts)
 {
     FLEET_EACH(copy, fleet)
@@ -530,6 +547,8 @@ static void obey_request(struct service *service, char *verb)
     } else if (str_equal(verb, "settle")) {
         settle_hosts(fleet, hosts);
         explain_losses(fleet, hosts);
+    } else if (str_equal(verb, "explain")) {
+        ask_causes(fleet, hosts);
     } else if (str_equal(verb, "discard")) {
         discard_hosts(fleet, hosts);
     } else if (str_equal(verb, "hold")) {
@@ -665,6 +684,8 @@ static char **take_options(struct service *service, char **words)
             hub->serving_host = *++words;
         else if (str_equal(*words, "--since") && words[1])
             hub->shared_since = *++words;
+        else if (str_equal(*words, "--ship"))
+            hub->ships = true;
         else if (str_equal(*words, "--runs") && words[1])
             words_add(&hub->runs, *++words);
         else if (str_equal(*words, "--for-job") && words[1])

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/ranks.h"
 #include "os/clock.h"
+#include "run/software/remedy.h"
 #include "run/util/outward_links.h"
 #include "run/util/same_path.h"
 #include "settings/settings.h"
@@ -168,6 +169,8 @@ void site_write_report(struct site *site, bool has_ended, const struct baseline 
     const uint64_t read_us = clock_wall_us();
     if (site->witness)
         witness_testify(site->witness, &site->scene, record, has_ended, &evidence);
+    if (site->software)
+        remedy_add(site->software, false, &evidence);
     site_report_put_head(&out, record, read_us, &evidence);
     if (site->plan.has_order)
         write_uses(site, &out);
@@ -176,4 +179,11 @@ void site_write_report(struct site *site, bool has_ended, const struct baseline 
     text_add_rest(bytes, written_reader(&out));
     wr_fini(&out);
     strbuf_fini(&evidence);
+}
+
+void site_explain(struct site *site, struct strbuf *evidence)
+{
+    if (remedy_may_help(site->software))
+        witness_explain(site->witness, &site->scene, watch_read(&site->watch), evidence);
+    remedy_add(site->software, true, evidence);
 }

@@ -8,14 +8,16 @@
 #include "run/copies/site_report.h"
 #include "run/files/baseline.h"
 #include "run/protocol/copy_records.h"
+#include "run/software/borrowed.h"
 #include "run/verdict/witness.h"
 #include "run/watch/watch.h"
 
-/* Begins as zeros. The caller sets the first four members before site_open(). */
+/* Begins as zeros. The caller sets the first five members before site_open(). */
 struct site {
     struct site_plan plan;
     const struct folder_address *address;
-    struct witness *witness; /* nullptr if the computer shares all her files */
+    struct witness *witness;   /* nullptr if the computer shares all her files */
+    struct borrowed *software; /* an agent's; else nullptr */
     struct scene scene;
     struct watch watch;
     char directory[PATH_BYTES]; /* real */
@@ -30,6 +32,8 @@ struct site {
  * or nullptr. */
 void site_write_report(struct site *site, bool has_ended, const struct baseline *compared,
                        struct strbuf *bytes);
+/* For an agent, after its tasks have failed: appends the evidence for run/verdict/hints.h. */
+void site_explain(struct site *site, struct strbuf *evidence);
 void site_close(struct site *site);
 
 /* True if the service or a host's agent keeps a record for |directory| on this computer. */

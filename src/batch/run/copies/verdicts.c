@@ -152,6 +152,15 @@ void verdicts_take_report(struct hub *hub, const struct reporter *reporter, stru
     findings_fini(&findings);
 }
 
+void verdicts_take_cause(struct hub *hub, const char *host, struct rd evidence)
+{
+    struct findings findings = {0};
+    judge_evidence(hub->judge, host, evidence, &findings);
+    WORDS_EACH(hint, &findings.hints)
+        hub_answer(hub, FOLDER_HINT, nullptr, hint);
+    findings_fini(&findings);
+}
+
 void verdicts_read_own_site(struct hub *hub, bool has_ended)
 {
     struct strbuf bytes = {0};

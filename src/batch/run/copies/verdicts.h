@@ -22,6 +22,8 @@ void verdicts_watch_all(struct hub *hub);
 /* The report was asked for at |asked_us| since 1970. */
 void verdicts_take_report(struct hub *hub, const struct reporter *reporter, struct rd bytes,
                           uint64_t asked_us);
+/* Answers the hints that follow from the |evidence| of COPY_EXPLAIN. */
+void verdicts_take_cause(struct hub *hub, const char *host, struct rd evidence);
 /* Answers a verdict of run/copies/sharing.h. */
 void verdicts_answer_shared(struct hub *hub, const char *message);
 void verdicts_read_own_site(struct hub *hub, bool has_ended);

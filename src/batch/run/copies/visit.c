@@ -11,6 +11,7 @@
 #include "run/copies/site.h"
 #include "run/protocol/copy_records.h"
 #include "run/protocol/machine.h"
+#include "run/software/shipping.h"
 #include "run/util/tree.h"
 #include "settings/settings.h"
 #include "system/descriptors.h"
@@ -101,7 +102,17 @@ static bool is_visible(const char *path)
     return access(path, X_OK) == 0;
 }
 
-/* A node needs an agent if it does not see the |place| of its host, or must keep a record. */
+static bool needs_shipment(const struct folder_address *address)
+{
+    struct software_offer offer;
+    software_offer_parse(&offer, address->software);
+    const bool is_needed = shipping_concerns_host(&offer);
+    software_offer_fini(&offer);
+    return is_needed;
+}
+
+/* A node needs an agent if it does not see the |place| of its host, must keep a record, or must
+ * learn where her environment is. */
 static bool needs_own_agent(const struct folder_address *address, struct copy_wish *wish,
                             const char *place)
 {
@@ -111,6 +122,8 @@ static bool needs_own_agent(const struct folder_address *address, struct copy_wi
     if (!is_visible(place))
         return true;
     wish->sees_copy = !is_source;
+    if (wish->is_on_node && needs_shipment(address))
+        return true;
     return wish->is_on_node && !site_exists(address, place) &&
            address->watching >= (is_source ? FOLDER_WATCHES_ALL : FOLDER_WATCHES_COPIES);
 }

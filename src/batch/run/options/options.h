@@ -74,7 +74,7 @@ struct options {
     struct strbuf hostfiles, hosts, daemon_words, variables;
     uint32_t slurm_nodes;
     bool only_hosts, no_local, no_env, is_nonall, copies_program, copies_folder, transfers_input;
-    bool has_same_path;
+    bool has_same_path, ships;
     struct strbuf read_only, per_host, basefiles, transfers, returns, trcs;
     const char *workdir, *tmpdir, *software;
     bool has_private_tmp;

@@ -15,7 +15,6 @@
 #include "base/mounted.h"
 #include "base/names.h"
 #include "base/program.h"
-#include "base/software.h"
 #include "os/clock.h"
 #include "os/inventory.h"
 #include "os/spawn.h"
@@ -154,8 +153,6 @@ static void check_options(const struct plan *plan, struct strbuf *error)
     if (plan->view && options->detaches)
         text_fail(error, "a detached run would outlive the copy of --same-path in which this "
                          "command runs; leave out --detach here");
-    if (options->detaches && software_read_choice(options->software) == SOFTWARE_MINE)
-        text_fail(error, SOFTWARE_DETACHED_REFUSAL);
     if (options->copies_folder && options->workdir)
         text_fail(error,
                   "with %s, jobs run in this directory or its copy; leave out --workdir, and write "
@@ -206,6 +203,7 @@ int plan_init(struct plan *plan, const struct options *options, struct strbuf *e
     apart_find(plan->options, plan->folders.text, &plan->basefiles, &plan->apart);
     find_program(plan, error);
     check_options(plan, error);
+    run_software_check(options, &plan->runs, error);
     return text_status(error);
 }
 

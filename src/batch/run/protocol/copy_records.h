@@ -71,6 +71,7 @@ enum {
     COPY_FAULT,    /* from an agent: -; why its tasks may have missed a file, as a clause */
     COPY_MOUNT,    /* to an agent, before COPY_BEGIN: -; words of run/protocol/shared_mount.h */
     COPY_LOST,     /* as COPY_FAULT, if they have lost that mount */
+    COPY_EXPLAIN,  /* to an agent: work has failed; from it: -; the evidence on its software */
     COPY_WISH      /* the one record of TAG_COPY_WANTED: -; struct copy_wish */
 };
 

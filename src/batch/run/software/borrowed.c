@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The holder's note is a file with the agent's answer, in the directory of this user's machines. */
+/* The holder's note is a file with the agent's answer, in the directory of this user's machines.
+ * Under --ship, the path of the copy follows. */
 #include "run/software/borrowed.h"
 
 #include "base/names.h"
@@ -7,6 +8,7 @@
 #include "os/software_files.h"
 #include "os/spawn.h"
 #include "run/software/offer.h"
+#include "run/software/shipping.h"
 #include "run/software/versions.h"
 #include "run/util/tree.h"
 #include "run/watch/watch.h"
@@ -36,7 +38,8 @@ static void take_answer(struct borrowed *borrowed, const char *answer)
 {
     char *rest;
     borrowed->use = (enum software_use)strtol(answer, &rest, 10);
-    borrowed->anchor = (pid_t)strtol(rest, nullptr, 10);
+    borrowed->anchor = (pid_t)strtol(rest, &rest, 10);
+    str_copy(borrowed->shipped, sizeof(borrowed->shipped), rest + strspn(rest, " "));
     SOFTWARE_EACH(root, &borrowed->offer, SOFTWARE_ENVIRONMENT_ROOT)
     {
         if (borrowed->use != SOFTWARE_USES_NONE)
@@ -71,7 +74,10 @@ static void start_agent(struct borrowed *borrowed, struct strbuf *answer, struct
         *answer = (struct strbuf){};
     }
     if (is_ordered && borrowed->hindrance.length > 0)
-        text_fail(error, "it cannot use your software: %s", borrowed->hindrance.text);
+        text_fail(error, "it cannot use your software: %s%s", borrowed->hindrance.text,
+                  *software_word(offer, SOFTWARE_ENVIRONMENT_ROOT)
+                      ? ". To send only your environment, pass --ship instead"
+                      : "");
     take_answer(borrowed, strbuf_text(answer));
     if (borrowed->use == SOFTWARE_USES_SYSTEM)
         watch_use_recorder(software_word(offer, SOFTWARE_PVM_RUN),
@@ -84,9 +90,14 @@ void borrowed_open(struct borrowed *borrowed, const char *offer, uint64_t key, s
     struct strbuf answer = {};
     if (take_offer(borrowed, offer))
         start_agent(borrowed, &answer, error);
+    if (error->length == 0 && borrowed->use == SOFTWARE_USES_NONE &&
+        shipping_concerns_host(&borrowed->offer)) {
+        shipping_obtain(&borrowed->offer, borrowed->shipped, error);
+        text_addf(&answer, "0 0 %s", borrowed->shipped);
+    }
     if (key && *offer && error->length == 0 && locate_note(key, borrowed->note) &&
         file_replace(borrowed->note, strbuf_text(&answer), answer.length, 0) < 0 &&
-        borrowed->anchor)
+        answer.length > 0)
         fail_to_write(error, borrowed->note);
     strbuf_fini(&answer);
 }
@@ -151,7 +162,7 @@ bool borrowed_find(struct borrowed *borrowed, const char *offer, uint64_t key)
     const bool may_need = take_offer(borrowed, is_decided && answer.length == 0 ? "" : offer);
     take_answer(borrowed, strbuf_text(&answer));
     strbuf_fini(&answer);
-    return is_decided || !may_need;
+    return is_decided || !(may_need || shipping_concerns_host(&borrowed->offer));
 }
 
 int borrowed_join(const struct borrowed *borrowed, struct strbuf *error)

@@ -5,6 +5,7 @@
  * Its holder is the worker of a run, or the agent of a launch's copy. That stays outside, and
  * starts an agent of pvm-fs (src/batch/fs), which answers "USE PID": its enum software_use, and the
  * process that keeps the namespace. Each job or task joins that before it runs its program.
+ * A host that mounts nothing may get her environment by run/software/shipping.h.
  */
 #ifndef RUN_SOFTWARE_BORROWED_H
 #define RUN_SOFTWARE_BORROWED_H
@@ -21,15 +22,17 @@ struct borrowed {
     struct software_offer offer;
     enum software_use use;
     pid_t anchor;
-    struct strbuf roots;     /* word list: the mounted paths */
-    struct strbuf hindrance; /* why the host cannot have software that it needs; or empty */
+    struct strbuf roots;       /* word list: the mounted paths */
+    struct strbuf hindrance;   /* why the host cannot have software that it needs; or empty */
+    bool is_tried, has_failed; /* for run/software/remedy.h */
+    char shipped[PATH_BYTES];  /* the host's copy of her environment, under --ship; or "" */
     struct fs_child agent;
     char note[PATH_BYTES]; /* the holder's, for the entries of tasks; or "" */
 };
 
 /* ---- for the holder ---- */
 
-/* Mounts what this host needs of the |offer|. Sets |error| only if the user has asked for her
+/* Gets what this host needs of the |offer|. Sets |error| only if the user has asked for her
  * software, and the host cannot have it. A |key| that is not 0 lets borrowed_find() find it. */
 void borrowed_open(struct borrowed *borrowed, const char *offer, uint64_t key,
                    struct strbuf *error);

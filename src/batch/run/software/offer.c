@@ -37,7 +37,7 @@ const char *offer_own_kind(char kind[PATH_BYTES])
 {
     struct utsname host = {};
     uname(&host);
-    return path_format(kind, "%s on %s", host.sysname, host.machine);
+    return path_format(kind, SOFTWARE_KIND_FORMAT, host.sysname, host.machine);
 }
 
 /* ---- roots ---- */
@@ -263,7 +263,8 @@ void offer_make(const struct software_plan *plan, struct strbuf *text)
         text_addf(text, "%s", getenv(SOFTWARE_VARIABLE));
         return;
     }
-    if (!fs_child_find_program(program) && software_read_choice(plan->choice) != SOFTWARE_MINE)
+    if (!fs_child_find_program(program) && !plan->ships &&
+        software_read_choice(plan->choice) != SOFTWARE_MINE)
         return;
     describe_computer(&maker);
     add_environments(&maker);
@@ -288,10 +289,21 @@ void offer_set_origin(struct strbuf *text, int tid)
     need_memory(!text->failed);
 }
 
+bool offer_is_of_this_computer(const struct software_offer *offer)
+{
+    return strtoull(software_word(offer, SOFTWARE_COMPUTER), nullptr, 16) == computer_identity();
+}
+
+bool offer_find_own(const char *command, char path[PATH_BYTES])
+{
+    const char *search = getenv("PATH");
+    return spawn_find(command, "", path, PATH_BYTES) == 0 ||
+           (search && spawn_find(program_last_name(command), search, path, PATH_BYTES) == 0);
+}
+
 bool offer_concerns_host(const struct software_offer *offer)
 {
-    const char *computer = software_word(offer, SOFTWARE_COMPUTER);
     return software_choose(offer, settings_text(SETTING_PVM_HOST_SOFTWARE)) != SOFTWARE_OF_HOST &&
            !settings_text(SETTING_PVMAGENT) && !getenv("SLURM_JOB_ID") &&
-           strtoull(computer, nullptr, 16) != computer_identity();
+           !offer_is_of_this_computer(offer);
 }

@@ -6,17 +6,6 @@
 
 #include <string.h>
 
-/* Returns the first of |sites| that has |module|, and writes its |version|; or nullptr. */
-static const char *find_package(const struct strbuf *sites, const char *module,
-                                char version[PACKAGE_WORD_BYTES])
-{
-    WORDS_EACH(site, sites) {
-        if (strstr(site, "-packages") && packages_find_version(site, module, version))
-            return site;
-    }
-    return nullptr;
-}
-
 void versions_offer(const char *python, const struct map *modules, struct strbuf *text,
                     struct strbuf *sites)
 {
@@ -25,7 +14,7 @@ void versions_offer(const char *python, const struct map *modules, struct strbuf
     if (modules->count > 0)
         packages_list_sites(python, &all);
     MAP_EACH(const char, module, modules) {
-        const char *site = find_package(&all, module, version);
+        const char *site = packages_find_among(&all, module, version);
         if (!site || strchr(version, ' '))
             continue;
         software_offer_add(text, SOFTWARE_PACKAGE,
@@ -43,7 +32,9 @@ static const char *take_word(const char *text, char word[PACKAGE_WORD_BYTES])
     return text + length + (text[length] ? 1 : 0);
 }
 
-bool versions_differ(const struct software_offer *offer, const char *python)
+/* Stops at the first difference, unless it has a list of the |lacking| ones to fill. */
+static bool compare_packages(const struct software_offer *offer, const char *python,
+                             struct strbuf *lacking)
 {
     char module[PACKAGE_WORD_BYTES], hers[PACKAGE_WORD_BYTES], own[PACKAGE_WORD_BYTES];
     struct strbuf sites = {};
@@ -54,10 +45,24 @@ bool versions_differ(const struct software_offer *offer, const char *python)
         const bool is_there = packages_find_version(site, module, own);
         if (!is_there && python && sites.length == 0)
             packages_list_sites(python, &sites);
-        differs = (!is_there && !find_package(&sites, module, own)) || !packages_agree(hers, own);
-        if (differs)
+        const bool is_lacking = !is_there && !packages_find_among(&sites, module, own);
+        differs = differs || is_lacking || !packages_agree(hers, own);
+        if (is_lacking && lacking)
+            text_addf(lacking, "%s %s%c", module, site, 0);
+        if (differs && !lacking)
             break;
     }
     strbuf_fini(&sites);
     return differs;
+}
+
+bool versions_differ(const struct software_offer *offer, const char *python)
+{
+    return compare_packages(offer, python, nullptr);
+}
+
+void versions_list_lacking(const struct software_offer *offer, const char *python,
+                           struct strbuf *lacking)
+{
+    compare_packages(offer, python, lacking);
 }

@@ -130,3 +130,12 @@ bool fact_read(struct rd *evidence, struct fact *fact)
     evidence->bad |= *fact->path != '/';
     return rd_ok(evidence);
 }
+
+bool fact_find(struct rd evidence, enum fact_kind kind, struct fact *fact)
+{
+    while (fact_read(&evidence, fact)) {
+        if (fact->kind == kind)
+            return true;
+    }
+    return false;
+}

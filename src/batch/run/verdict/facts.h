@@ -38,6 +38,11 @@ enum fact_kind {
     FACT_PACKAGE, /* |path| holds Python's packages; |detail| is "NAME VERSION" */
     FACT_GAP,     /* the record is incomplete; |detail| says why */
     FACT_SHARED,  /* tasks have shared a file between their copies; |detail| is the verdict */
+    /* The program |path| could not load a library. |detail| has two lines: the name or her path of
+     * that, and LD_LIBRARY_PATH. */
+    FACT_UNLOADED,
+    FACT_LACK,     /* work has failed, and has missed |path|; see the flags for other kinds */
+    FACT_SOFTWARE, /* |detail| says why the host cannot use her software, or is empty if it can */
     FACT_KINDS
 };
 
@@ -50,8 +55,17 @@ enum fact_flag {
     FACT_IS_OF_PROGRAM = 32,      /* every host would have this gap */
     FACT_IS_APART = 64,           /* the packages are those of an environment that is not in PATH */
     FACT_IS_BESIDE_PROGRAM = 128, /* that runs from the host's cache */
-    FACT_IS_SERVED = 1024,  /* all hosts had one directory, so another may have removed the file */
-    FACT_IS_TEMPORARY = 256 /* below /tmp or its like; |detail| is the first directory there */
+    FACT_IS_TEMPORARY = 256, /* below /tmp or its like; |detail| is the first directory there */
+    FACT_IS_SENT = 512,      /* the program runs from the host's cache */
+    FACT_IS_SERVED = 1024,   /* all hosts had one directory, so another may have removed the file */
+    /* Of a FACT_LACK: */
+    FACT_IS_LIBRARY = 2048, /* it is described as by a FACT_UNLOADED */
+    FACT_IS_MODULE = 4096,  /* |detail| is the name of a Python package */
+    FACT_IS_OFFERED = 8192, /* it is a part of her offer (base/software.h) */
+    /* Of a FACT_SOFTWARE: */
+    FACT_SEES_HER_SYSTEM = 16384,
+    FACT_MAY_MISS_OWN = 32768, /* work has failed there, and she has not asked for that */
+    FACT_HAS_SHIPMENT = 65536  /* --ship has sent her environment */
 };
 
 /* Its strings are borrowed. */
@@ -69,5 +83,7 @@ struct fact {
 void fact_write(const struct fact *fact, struct strbuf *evidence);
 /* False at the end, and at damaged bytes, after which |evidence| is bad. */
 bool fact_read(struct rd *evidence, struct fact *fact);
+/* Reads the first |fact| of that |kind|, or returns false. */
+bool fact_find(struct rd evidence, enum fact_kind kind, struct fact *fact);
 
 #endif

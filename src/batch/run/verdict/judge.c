@@ -8,10 +8,14 @@
 #include "os/clock.h"
 #include "os/file_digest.h"
 #include "os/ignore.h"
+#include "os/program_files.h"
+#include "run/options/per_host.h"
 #include "run/util/tree.h"
 #include "run/verdict/briefing.h"
+#include "run/verdict/hints.h"
 #include "run/verdict/ownership.h"
 #include "run/verdict/packages.h"
+#include "run/verdict/plugins.h"
 #include "run/verdict/sentences.h"
 #include "system/clock.h"
 #include "system/file.h"
@@ -31,6 +35,7 @@ struct judge {
     struct map digests;      /* the stamp of a file -> struct digest */
     struct map environments; /* for ownership_find_environment(), during one call */
     struct map shared;       /* the set of the directories outside that a host shares with her */
+    struct hints hints;
 };
 
 /* A fact, and what this computer has at its path. */
@@ -41,8 +46,10 @@ struct trial {
     const char *name; /* below her directory, or nullptr */
     bool exists;
     struct stat status;
-    uint64_t used_us;        /* since 1970 */
-    char detail[PATH_BYTES]; /* of the fault */
+    uint64_t used_us;            /* since 1970 */
+    char detail[PATH_BYTES];     /* of the fault */
+    const struct fact *software; /* as in struct accusation, like the next */
+    bool is_of_environment;
 };
 
 struct judge *judge_open(const struct judge_plan *plan)
@@ -78,6 +85,7 @@ void judge_close(struct judge *judge)
     strbuf_fini(&judge->sites);
     map_free_values(&judge->digests);
     map_fini(&judge->shared);
+    hints_fini(&judge->hints);
     mem_free(judge);
 }
 
@@ -99,6 +107,7 @@ const struct strbuf *judge_brief(const struct judge *judge)
 void findings_fini(struct findings *findings)
 {
     strbuf_fini(&findings->messages);
+    strbuf_fini(&findings->hints);
     strbuf_fini(&findings->deferred);
     *findings = (struct findings){0};
 }
@@ -130,6 +139,12 @@ static bool is_program_of_venv(const struct judge *judge, const char *path)
     return name && str_has_prefix(name, "bin/");
 }
 
+static bool is_in_environment(struct judge *judge, const char *path)
+{
+    char top[PATH_BYTES];
+    return ownership_find_environment(&judge->environments, path, top) != ENVIRONMENT_NONE;
+}
+
 /* For a file outside the copy, which exists here. */
 static bool is_hers(struct judge *judge, const char *path, const struct stat *status)
 {
@@ -142,7 +157,7 @@ static bool is_hers(struct judge *judge, const char *path, const struct stat *st
         return false;
     if (name && find_left_out(judge, name, top) == IGNORE_BY_PATTERN)
         return false;
-    return ownership_find_environment(&judge->environments, path, top) == ENVIRONMENT_NONE;
+    return !is_in_environment(judge, path);
 }
 
 /* ---- misses ---- */
@@ -180,7 +195,7 @@ static enum fault judge_miss_inside(struct trial *trial)
     if (!was_there(trial, fact->path, &trial->status))
         return FAULT_NONE;
     if (reason)
-        return fault_of_left_out(reason, is_program_of_venv(trial->judge, fact->path));
+        return fault_of_left_out(reason, trial->is_of_environment);
     if (fact->flags & FACT_IS_SERVED)
         return FAULT_NONE;
     if (fact->flags & FACT_IS_BARE)
@@ -194,13 +209,14 @@ static enum fault judge_miss(struct trial *trial)
 {
     const struct fact *fact = trial->fact;
     const bool is_directory = trial->exists && S_ISDIR(trial->status.st_mode);
+    trial->is_of_environment = is_program_of_venv(trial->judge, fact->path);
     if (is_directory && fact->flags & FACT_WAS_MADE)
         return FAULT_NONE;
     if (fact->flags & FACT_IS_INSIDE)
         return judge_miss_inside(trial);
     if (!trial->exists || !was_there(trial, fact->path, &trial->status))
         return FAULT_NONE;
-    if (is_program_of_venv(trial->judge, fact->path))
+    if (trial->is_of_environment)
         return FAULT_MISSING_VENV;
     if (!is_hers(trial->judge, fact->path, &trial->status))
         return FAULT_NONE;
@@ -355,14 +371,45 @@ static enum fault judge_package(struct trial *trial)
         if (!judge->knows_sites && judge->brief.python.length > 0)
             packages_list_sites(judge->brief.python.text, &judge->sites);
         judge->knows_sites = true;
-        WORDS_EACH(site, &judge->sites)
-            if (packages_find_version(site, module, trial->detail))
+        WORDS_EACH(site, &judge->sites) {
+            if (packages_find_version(site, module, trial->detail)) {
+                trial->is_of_environment = is_in_environment(judge, site);
                 break;
+            }
+        }
     }
     return *trial->detail && fact->detail[length] &&
                    !packages_agree(trial->detail, fact->detail + length + 1)
                ? FAULT_PACKAGE
                : FAULT_NONE;
+}
+
+/* ---- plug-ins ---- */
+
+/* An installed program that the host has itself may have other installed plug-ins there. The
+ * detail becomes the path of her file. */
+static enum fault judge_plugin(struct trial *trial)
+{
+    struct judge *judge = trial->judge;
+    const struct brief *brief = &judge->brief;
+    const struct fact *fact = trial->fact;
+    const char *path = trial->detail;
+    if (plugins_find(fact, trial->detail) != LIBRARY_PLUGIN || stat(path, &trial->status) < 0 ||
+        file_birth_us(path, &trial->status) > brief->began_us)
+        return FAULT_NONE;
+    const char *inside = path_below(path, brief->directory.text);
+    if (per_host_matches(&brief->per_host, path) ||
+        (inside && per_host_matches(&brief->per_host, inside)))
+        return FAULT_NONE;
+    if (is_hers(judge, path, &trial->status))
+        return FAULT_OWN_PLUGIN;
+    const bool is_sent = fact->flags & FACT_IS_SENT ||
+                         program_files_belong_to_user(fact->path, strbuf_text(&brief->home));
+    trial->is_of_environment = is_in_environment(judge, path);
+    if (!is_sent || (trial->software && trial->software->flags & FACT_SEES_HER_SYSTEM))
+        return FAULT_NONE;
+    return trial->is_of_environment || ownership_is_software(path) ? FAULT_PLUGIN
+                                                                   : FAULT_OWN_PLUGIN;
 }
 
 /* ---- the verdict ---- */
@@ -388,6 +435,8 @@ static bool is_on_shared_disk(const struct trial *trial)
 
 static enum fault judge_at_home(struct trial *trial)
 {
+    if (trial->fact->kind == FACT_UNLOADED)
+        return judge_plugin(trial);
     trial->exists = stat(trial->fact->path, &trial->status) == 0;
     if (is_on_shared_disk(trial))
         return FAULT_NONE;
@@ -435,6 +484,8 @@ static enum fault try_fact(struct trial *trial, struct strbuf *deferred)
 {
     struct fact dated = *trial->fact;
     bool is_decided = false;
+    if (dated.kind == FACT_LACK || dated.kind == FACT_SOFTWARE)
+        return FAULT_NONE;
     if (dated.kind == FACT_GAP)
         return dated.flags & FACT_IS_OF_PROGRAM ? FAULT_UNWATCHABLE : FAULT_GAP;
     const bool is_shared = dated.kind == FACT_SHARED; /* it is deferred, so that a fetch fails */
@@ -468,11 +519,16 @@ enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evi
 {
     const uint64_t now = clock_wall_us();
     enum verdict verdict = VERDICT_GOOD;
+    struct fact software;
+    const bool has_offer = fact_find(evidence, FACT_SOFTWARE, &software);
+    if (!judge->is_away)
+        hints_gather(&judge->hints, &judge->brief, host, evidence, &findings->hints);
     for (struct fact fact; fact_read(&evidence, &fact);) {
         struct trial trial = {
             .judge = judge,
             .fact = &fact,
             .host = host,
+            .software = has_offer ? &software : nullptr,
             .name = path_below(fact.path, judge->brief.directory.text),
             .used_us = fact.flags & FACT_IS_DATED ? fact.time_us : now - MIN_OF(fact.time_us, now)};
         if (!trial.name)
@@ -480,13 +536,17 @@ enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evi
         const enum fault fault = try_fact(&trial, &findings->deferred);
         if (fault == FAULT_NONE)
             continue;
-        const enum verdict its = accuse(
-            judge, &(struct accusation){fault, &fact, host, trial.detail}, findings);
+        if (fact.kind == FACT_UNLOADED)
+            fact.path = trial.detail;
+        const struct accusation accusation = {
+            fault, &fact, host, trial.detail, trial.software, trial.is_of_environment};
+        const enum verdict its = accuse(judge, &accusation, findings);
         verdict = verdict == VERDICT_BAD_READ ? verdict : its;
     }
     map_fini(&judge->environments);
     if (rd_ok(&evidence))
         return verdict;
     const struct fact damage = {.kind = FACT_GAP, .path = "/", .detail = "its report is damaged"};
-    return accuse(judge, &(struct accusation){FAULT_GAP, &damage, host, ""}, findings);
+    const struct accusation gap = {.fault = FAULT_GAP, .fact = &damage, .host = host, .detail = ""};
+    return accuse(judge, &gap, findings);
 }

@@ -28,6 +28,7 @@ struct findings {
     /* A word list of at most a few sentences without a subject, such as "read ~/k.txt on north,
      * which differs from yours; send yours with ...". The caller adds one, such as "job 3". */
     struct strbuf messages;
+    struct strbuf hints;    /* word list: run/verdict/hints.h; show them only if the run fails */
     struct strbuf deferred; /* the evidence that only her computer can judge */
 };
 

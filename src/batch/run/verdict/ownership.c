@@ -90,6 +90,11 @@ bool ownership_is_systems(const char *path, const struct stat *status)
                                    "/var/log", "/snap"));
 }
 
+bool ownership_is_software(const char *path)
+{
+    return lies_in_any(path, NAMES("/usr", "/opt", "/bin", "/sbin", "/lib", "/lib64"));
+}
+
 static enum environment_kind kind_of(struct map *known, const char *directory)
 {
     const uint64_t key = path_key(directory);

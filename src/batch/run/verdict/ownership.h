@@ -25,6 +25,8 @@ bool ownership_is_tools(const char *directory);
 /* True if the file at |path| outside the home is a part of the system: root's, or if the user is
  * root, in a directory for installed software. */
 bool ownership_is_systems(const char *path, const struct stat *status);
+/* True in /usr, /opt and their like, which --software mine shows. No I/O. */
+bool ownership_is_software(const char *path);
 
 enum environment_kind { ENVIRONMENT_NONE, ENVIRONMENT_VENV, ENVIRONMENT_CONDA };
 

@@ -144,6 +144,16 @@ bool packages_find_version(const char *site, const char *module, char version[PA
     return *version != '\0';
 }
 
+const char *packages_find_among(const struct strbuf *sites, const char *module,
+                                char version[PACKAGE_WORD_BYTES])
+{
+    WORDS_EACH(site, sites) {
+        if (strstr(site, "-packages") && packages_find_version(site, module, version))
+            return site;
+    }
+    return nullptr;
+}
+
 void packages_list_sites(const char *python, struct strbuf *sites)
 {
     static const char code[] = "import sys; sys.stdout.write('\\0'.join(sys.path[1:] + ['']))";

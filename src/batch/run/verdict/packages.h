@@ -18,6 +18,9 @@ bool packages_agree(const char *version, const char *other);
 
 /* Writes the |version| of the package that has installed |module| in |site|, or returns false. */
 bool packages_find_version(const char *site, const char *module, char version[PACKAGE_WORD_BYTES]);
+/* The same for a word list. Returns the first of the |sites| that has it, or nullptr. */
+const char *packages_find_among(const struct strbuf *sites, const char *module,
+                                char version[PACKAGE_WORD_BYTES]);
 /* Appends the directories in which the program |python| looks for modules to a word list. */
 void packages_list_sites(const char *python, struct strbuf *sites);
 

@@ -9,7 +9,8 @@
 
 /* F is the file, H the host and D the detail; I is the fact's own detail. Of the remedies, S sends
  * a file from outside, C copies the directory and N renews the copy, P and A waive the rule for the
- * file and for all, W chooses the host's own directory, and R brings a result back. */
+ * file and for all, W chooses the host's own directory, and R brings a result back. M gets her
+ * software to the host, and ends the sentence; O chooses the host's software. */
 static const char *const patterns[] = {
     [FAULT_DIFFERS] = "used %F on %H, which differs from yours; %S, or let each host use its own "
                       "with %P",
@@ -18,8 +19,8 @@ static const char *const patterns[] = {
     [FAULT_MISSING] = "looked for %F, which you have and %H lacks; %S, or do without it with %P",
     [FAULT_MISSING_SECRET] = "looked for %F, which you have and %H lacks; PVM sends no secret, so "
                              "copy it there yourself, or do without it with %P",
-    [FAULT_MISSING_VENV] = "looked for %F of your active venv, which %H lacks; create the venv "
-                           "there too, or run `deactivate` to use that host's Python",
+    [FAULT_MISSING_VENV] = "looked for %F of your active venv, which %H lacks; run "
+                           "`deactivate` to use that host's Python, or %M",
     [FAULT_MISSING_BESIDE_PROGRAM] = "looked for %F beside a program that runs from PVM's cache on "
                                      "%H; install both there, or keep both in your working "
                                      "directory and use a relative path, or do without it with %P",
@@ -27,16 +28,17 @@ static const char *const patterns[] = {
                             "own with %P",
     [FAULT_LISTING_HAS] = "listed %F on %H, where it has %D and yours does not; %S, or let each "
                           "host use its own with %P",
-    [FAULT_PACKAGE] = "imported %I on %H, but you have %D; install the same version there, or "
-                      "accept the difference with %P",
+    [FAULT_PACKAGE] = "imported %I on %H, but you have %D; accept the difference with %P, or %M",
+    [FAULT_PLUGIN] = "could not load the plug-in %F on %H; do without it with %P, or %M",
+    [FAULT_OWN_PLUGIN] = "could not load your plug-in %F on %H; %S, or do without it with %P",
     [FAULT_NOT_COPIED] = "looked for your %F, which was not sent to %H; %C, or do without it with "
                          "%P",
     [FAULT_LISTING_NOT_COPIED] = "listed %F, whose %D was not sent to %H; %C",
     [FAULT_LEFT_OUT] = "looked for %F on %H, whose copy leaves out %D; in .pvmignore, the line !%D "
                        "sends it, and the line %D says that it is not needed",
     [FAULT_LEFT_OUT_VENV] = "looked for %F on %H, whose copy leaves out your active venv; run "
-                            "`deactivate` and let the command build its own, as `uv run` does, or "
-                            "put the line %D into .pvmignore to use that host's Python",
+                            "`deactivate` and let the command build its own, as `uv run` does, "
+                            "put the line %D into .pvmignore to use that host's Python, or %M",
     [FAULT_LEFT_OUT_SECRET] = "looked for %F on %H, whose copy leaves out secrets; in .pvmignore, "
                               "the line !%D sends it, and the line %D says that it is not needed",
     [FAULT_CANNOT_BE_COPIED] = "looked for your %F, which the copy on %H lacks; PVM copies no "
@@ -51,7 +53,10 @@ static const char *const patterns[] = {
     [FAULT_UNWATCHABLE] = "could not be watched on %H, because %I; to run unwatched, use %A",
     [FAULT_SHARED] = "has shared a file between hosts: %I",
     [FAULT_WRITTEN] = "wrote %F on %H, where it stays; %R, or leave it there with %P",
-    [FAULT_REMOVED] = "removed %F on %H, but yours is still there; if that is intended, use %P"};
+    [FAULT_REMOVED] = "removed %F on %H, but yours is still there; if that is intended, use %P",
+    [FAULT_MAY_LACK] = "%H lacks your %D; if that has caused the failure, %M",
+    [FAULT_MAY_MISS_OWN] = "programs on %H saw your /usr in place of its own; if they need "
+                           "software that only that host has, pass %O"};
 
 /* Relative in and beside the copy, and else from ~ below her home. */
 static void name_file(const struct brief *brief, const struct fact *fact, char name[PATH_BYTES])
@@ -95,6 +100,24 @@ static const char *copy_remedy(const struct brief *brief)
                                      : "send your directory with --copy-folder";
 }
 
+static void add_software_remedy(const struct brief *brief, const struct accusation *accusation,
+                                struct strbuf *text)
+{
+    const struct fact *software = accusation->software;
+    const bool is_python = brief->work == WORK_CALLS;
+    if (software && !*software->detail) {
+        text_addf(text, "use your software with %s",
+                  is_python ? "software=\"mine\"" : "--software mine");
+        return;
+    }
+    if (software && accusation->is_of_environment && !(software->flags & FACT_HAS_SHIPMENT))
+        text_addf(text, "send your environment with %s", is_python ? "ship=True" : "--ship");
+    else
+        text_addf(text, "install the same there");
+    if (software)
+        text_addf(text, ". That host cannot use your software, because %s", software->detail);
+}
+
 static void add_remedy(const struct brief *brief, const struct fact *fact, char letter,
                        const char *file, struct strbuf *text)
 {
@@ -115,6 +138,8 @@ static void add_remedy(const struct brief *brief, const struct fact *fact, char 
     } else if (letter == 'N') {
         text_addf(text,
                   is_python ? "call sync_folder() first" : "use a run of its own for each step");
+    } else if (letter == 'O') {
+        text_addf(text, is_python ? "software=\"host\"" : "--software host");
     } else if (letter == 'W') {
         text_addf(text, brief->work == WORK_JOBS ? "--workdir ." : "wd= in the host's line");
     } else if (letter == 'P' && fact->kind == FACT_PACKAGE) {
@@ -139,6 +164,8 @@ void sentence_write(const struct brief *brief, const struct accusation *accusati
             text_add(text, at, 1);
         else if (word)
             text_addf(text, "%s", words[word - letters]);
+        else if (at[1] == 'M')
+            add_software_remedy(brief, accusation, text);
         else
             add_remedy(brief, fact, at[1], file, text);
         if (*at == '%')

@@ -17,6 +17,8 @@ enum fault {
     FAULT_LISTING_LACKS, /* the detail is the entry */
     FAULT_LISTING_HAS,
     FAULT_PACKAGE, /* the detail is her version */
+    FAULT_PLUGIN,
+    FAULT_OWN_PLUGIN, /* it is hers, and no installed software */
     /* In the copy; the detail is the entry that was left out: */
     FAULT_NOT_COPIED,
     FAULT_LISTING_NOT_COPIED,
@@ -31,13 +33,18 @@ enum fault {
     FAULT_UNWATCHABLE,
     FAULT_SHARED,
     FAULT_WRITTEN,
-    FAULT_REMOVED
+    FAULT_REMOVED,
+    /* The hints of run/verdict/hints.h, which have a subject: */
+    FAULT_MAY_LACK, /* the detail lists the files */
+    FAULT_MAY_MISS_OWN
 };
 
 struct accusation {
     enum fault fault;
     const struct fact *fact;
     const char *host, *detail;
+    const struct fact *software; /* its FACT_SOFTWARE; nullptr if she has offered none */
+    bool is_of_environment;      /* the file or package lies in a venv or conda environment */
 };
 
 void sentence_write(const struct brief *brief, const struct accusation *accusation,

@@ -12,6 +12,7 @@
 #include "run/util/tree.h"
 #include "run/verdict/imports.h"
 #include "run/verdict/location.h"
+#include "run/verdict/missed.h"
 #include "run/watch/watch.h"
 #include "system/file.h"
 
@@ -515,9 +516,22 @@ void witness_testify(struct witness *witness, const struct scene *scene,
         if (has_ended)
             hear_changes(&hearing, since);
     }
+    if (has_ended)
+        missed_tell_plugins(&(struct missed){&hearing.around, record, &witness->told, evidence});
     cursor->at_last = count;
     if (has_ended)
         cursor->at_end = count;
     map_fini(&hearing.environments);
     surroundings_fini(&hearing.around);
+}
+
+void witness_explain(struct witness *witness, const struct scene *scene,
+                     const struct open_record *record, struct strbuf *evidence)
+{
+    struct surroundings around;
+    if (!witness || !record)
+        return;
+    surroundings_init(&around, &witness->brief, scene, witness->real_home);
+    missed_tell_all(&(struct missed){&around, record, &witness->told, evidence}, &witness->imports);
+    surroundings_fini(&around);
 }

@@ -21,5 +21,8 @@ void witness_close(struct witness *witness);
  * launch, or the steps up to a checkpoint. */
 void witness_testify(struct witness *witness, const struct scene *scene,
                      const struct open_record *record, bool has_ended, struct strbuf *evidence);
+/* After work has failed: appends the software that it has missed. */
+void witness_explain(struct witness *witness, const struct scene *scene,
+                     const struct open_record *record, struct strbuf *evidence);
 
 #endif

@@ -15,6 +15,7 @@
 #include "os/fitted.h"
 #include "os/spawn.h"
 #include "run/options/script.h"
+#include "run/software/shipping.h"
 #include "run/util/tree.h"
 #include "run/util/folder_programs.h"
 #include "run/loader/ask_program.h"
@@ -498,6 +499,28 @@ void job_program_init(struct job_program *program, struct workplace *place, cons
     place->loading.gateway = gateway;
     ARRAY_EACH(provision, program->provisions, ARRAY_LEN(program->provisions))
         provision->used_fd = -1;
+}
+
+/* Python finds its venv by the first word. A name without a slash is found through PATH. */
+void job_program_borrow(struct job_program *program)
+{
+    char hers[PATH_BYTES];
+    struct workplace *place = program->place;
+    const struct borrowed *software = &place->software;
+    const char *name = strbuf_text(&place->setup.program);
+    struct strbuf path = {0};
+    workplace_borrow(place, *program->gateway);
+    path_reached(software_word(&software->offer, SOFTWARE_PROJECT),
+                 str_has_prefix(name, "./") ? name + strlen("./") : name, hers);
+    if (strchr(name, '/') && shipping_move(&software->offer, software->shipped, hers, &path)) {
+        text_append(&program->words, &place->setup.template.words);
+        program->provisions->length = place->setup.program.length;
+        place->has_program = true;
+        str_copy(place->program, PATH_BYTES, path.text);
+        text_append(&program->provisions->path, &path);
+        set_words(program, &place->setup.template);
+    }
+    strbuf_fini(&path);
 }
 
 void job_program_take(struct job_program *program, const struct record *record)

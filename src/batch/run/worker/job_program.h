@@ -32,6 +32,8 @@ struct job_program {
 };
 
 void job_program_init(struct job_program *program, struct workplace *place, const int *gateway);
+/* Calls workplace_borrow(), and leads the first word into an environment that --ship brings. */
+void job_program_borrow(struct job_program *program);
 /* Acts on a RECORD_PROGRAM or RECORD_NAMED_CODE. */
 void job_program_take(struct job_program *program, const struct record *record);
 /* Call it before each job. Returns true if it has called the daemon. */

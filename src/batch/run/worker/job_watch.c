@@ -5,6 +5,7 @@
 #include "base/folder_service.h"
 #include "run/options/per_host.h"
 #include "run/protocol/used_files.h"
+#include "run/software/remedy.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "system/file.h"
@@ -194,6 +195,8 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
                                 .environment = (const char *const *)place->environment,
                                 .command = strbuf_text(&command)};
     witness_testify(job->watcher->witness, &scene, record, has_ended, evidence);
+    if (job->has_failed && remedy_may_help(&place->software))
+        witness_explain(job->watcher->witness, &scene, record, evidence);
     strbuf_fini(&returned);
     strbuf_fini(&shared);
     strbuf_fini(&shown);
@@ -205,6 +208,7 @@ static void put_evidence(const struct watched_job *job, struct strbuf *evidence,
 {
     struct strbuf *batch = job->place->batch;
     const uint8_t is_running = has_ended ? 0 : 1;
+    remedy_add(&job->place->software, job->has_failed, evidence);
     if (evidence->length > 0) {
         record_put_header(batch, RECORD_EVIDENCE, job->collection->job->number,
                           sizeof(is_running) + evidence->length);
@@ -296,6 +300,8 @@ const struct open_record *job_watch_end(const struct watched_job *job, uint64_t 
     struct job_watch *watch = job->watch;
     if (watch->watching == WATCH_LAUNCH)
         send_console_evidence(job);
+    else if (watch->watching != WATCH_ALL && job->has_failed)
+        put_evidence(job, &(struct strbuf){}, true);
     if (!has_record(watch))
         return nullptr;
     const struct open_record *record = watch_read(&watch->watch);

@@ -33,6 +33,7 @@ struct watched_job {
     struct job_watch *watch;
     struct workplace *place;
     const struct collection *collection;
+    bool has_failed; /* at its end */
 };
 
 /* Takes a RECORD_WATCH. */

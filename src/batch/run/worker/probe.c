@@ -10,11 +10,15 @@
 #include "libpvm/private.h"
 #include "os/dir.h"
 #include "os/revalidate.h"
+#include "os/spawn.h"
 #include "pool/demand.h"
 #include "run/protocol/ask.h"
+#include "run/software/offer.h"
+#include "run/software/remedy.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "settings/settings.h"
+#include "system/fuse_device.h"
 #include "system/self.h"
 #include "wire/caller.h"
 #include "wire/demand.h"
@@ -54,11 +58,37 @@ static void report_folder(char **names, struct strbuf *report)
     strbuf_fini(&list);
 }
 
+static const char *find_sharing_obstacle(bool has_namespaces)
+{
+    char path[PATH_BYTES];
+    const char *search = getenv("PATH");
+    if (!fs_child_find_program(path))
+        return "its PVM lacks " FS_PROGRAM "; build PVM with libfuse 3";
+    if (!fuse_device_is_usable())
+        return "its system forbids FUSE; ask its administrator to let you use /dev/fuse";
+    if (!has_namespaces && spawn_find("fusermount3", search ? search : "", path, sizeof(path)) < 0)
+        return "it has neither user namespaces nor fusermount3; ask its administrator to install "
+               "the package fuse3";
+    return "";
+}
+
 static void report_mounts(struct strbuf *report)
 {
     struct strbuf refusal = {0};
-    report_number(report, "mounts", same_path_try(&(struct strbuf){0}, "/", &refusal) == 0);
+    const bool has_namespaces = same_path_try(&(struct strbuf){0}, "/", &refusal) == 0;
+    report_number(report, "mounts", has_namespaces);
     report_and_free(report, "no_mount", &refusal);
+    report_text(report, "no_share", find_sharing_obstacle(has_namespaces));
+}
+
+static void report_software(struct strbuf *report)
+{
+    char kind[PATH_BYTES];
+    struct borrowed software = {0};
+    software_offer_add(&software.text, SOFTWARE_KIND, offer_own_kind(kind));
+    report_text(report, "kind", kind);
+    report_text(report, "obstacle", remedy_find_obstacle(&software));
+    borrowed_close(&software);
 }
 
 /* States a demand of so many plain jobs, and reads the answer into |facts|. */
@@ -137,6 +167,7 @@ int probe_main(char **arguments)
     report_number(&facts, "taken", is_taken(arguments[0], arguments[1], arguments[2]));
     report_slurm(&facts);
     report_mounts(&facts);
+    report_software(&facts);
     report_folder(arguments + PROBE_ARGUMENTS_MIN, &facts);
     while (pvm_bufinfo(pvm_recv(-1, -1), NULL, &tag, NULL) == 0 && tag == PROBE_TAG) {
         report_libraries(parent, &facts);

@@ -15,6 +15,9 @@
  *     taken     1 if a daemon of USUAL serves HOST here
  *     mounts    1 if the host allows --same-path, and else
  *     no_mount  the cause
+ *     kind      its system and processor, as in an offer of base/software.h
+ *     obstacle  why it cannot use the software of a user of that kind, or nothing
+ *     no_share  why it cannot mount the directory of --share-folder, or nothing
  *     libraries a line for each program that this host's loader refuses
  *     folder    the path of the folder, if it exists here,
  *     identity  and its probe_identity() */

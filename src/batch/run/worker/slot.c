@@ -56,7 +56,7 @@ static uint64_t oom_kills(uint64_t now, uint64_t age_us)
 static struct watched_job watched(struct slot *slot)
 {
     return (struct watched_job){&slot->outbox->watcher, &slot->watch, slot->place,
-                                &slot->collection};
+                                &slot->collection, false};
 }
 
 static void testify(struct slot *slot)
@@ -263,7 +263,7 @@ static bool take_failure(struct slot *slot, int failure, bool may_wait)
         workplace_find(place, slot->collection.folder.text, place->program, path) < 0)
         text_fail(&place->problem,
                   "the copy of this directory has no program %s; check its name and mode. A venv "
-                  "is never copied: use one outside this directory, and make it on that host too",
+                  "is never copied with it: activate that, and pass --software mine or --ship",
                   place->program);
     if (is_lack || (*place->program && failure != E2BIG)) {
         text_fail(&place->problem, "cannot start %s: %s; %s",
@@ -516,8 +516,9 @@ static void check_software(struct slot *slot)
 
 static void gather_files(struct slot *slot)
 {
-    const struct watched_job job = watched(slot);
+    struct watched_job job = watched(slot);
     struct strbuf error = {0};
+    job.has_failed = !result_is_success(&slot->result) && slot->signal_count == 0;
     check_software(slot);
     slot->collection.record = job_watch_end(&job, slot->started_us);
     if (slot->collection.slot_tree && !scratch_is_damaged(&slot->place->scratch))

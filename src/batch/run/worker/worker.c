@@ -283,7 +283,7 @@ static void take_setup(struct worker *worker, const struct record *record)
         return;
     }
     workplace_prepare(place);
-    workplace_borrow(place, worker->gateway);
+    job_program_borrow(&worker->program);
     place->standby = (struct standby_copy){&place->launch, place->setup.run, &place->scratch,
                                            .batch = place->batch};
     job_locales_provide(place);

@@ -12,6 +12,8 @@
 #include "run/files/named_files.h"
 #include "run/options/variables.h"
 #include "run/software/offer.h"
+#include "run/software/remedy.h"
+#include "run/software/shipping.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -307,16 +309,31 @@ void workplace_prepare(struct workplace *place)
         revalidate_program(setup->program.text, place->search);
 }
 
+/* The moved variables are still hers, so her directory in them leads into the copy. */
+static void enter_shipment(struct workplace *place)
+{
+    const struct borrowed *software = &place->software;
+    shipping_list_variables(&software->offer, software->shipped, place->environment,
+                            &place->software_variables);
+    WORDS_EACH(variable, &place->software_variables)
+        workplace_set_variable(place, variable);
+    text_append(&place->setup.variables, &place->software_variables);
+    words_add(&place->kept_paths, software->shipped);
+    place->search = workplace_variable(place, "PATH=");
+}
+
 void workplace_borrow(struct workplace *place, int gateway)
 {
     struct strbuf *offer = &place->setup.software;
     offer_set_origin(offer, gateway);
     borrowed_open(&place->software, strbuf_text(offer), 0, &place->problem);
+    if (*place->software.shipped)
+        enter_shipment(place);
     if (place->software.use == SOFTWARE_USES_NONE)
         return;
     text_append(&place->kept_paths, &place->software.roots);
-    text_addf(&place->software_variable, SOFTWARE_VARIABLE "=%s", offer->text);
-    workplace_set_variable(place, place->software_variable.text);
+    text_addf(&place->software_variables, SOFTWARE_VARIABLE "=%s", offer->text);
+    workplace_set_variable(place, place->software_variables.text);
 }
 
 void workplace_take_folder(struct workplace *place, const struct record *record)
@@ -424,16 +441,26 @@ static bool find_spawnable(const char *name, char path[PATH_BYTES])
     return search && spawn_find(name, search, path, PATH_BYTES) == 0;
 }
 
-static const char *missing_remedy(const struct workplace *place, const char *name,
-                                  char text[PATH_BYTES])
+static const char *software_remedy(struct borrowed *software, const char *name,
+                                   char text[PATH_BYTES])
 {
-    if (place->software.hindrance.length > 0)
-        return path_format(text, "it cannot use your software, because %s",
-                           place->software.hindrance.text);
+    const char *obstacle = remedy_find_obstacle(software);
+    const bool may_ship = software_find_command(&software->offer, SOFTWARE_USES_ENVIRONMENT, name);
+    if (!*obstacle)
+        return "install it there, or use yours with --software mine";
+    return path_format(text, "install it there%s. That host cannot use your software, because %s",
+                       may_ship ? ", or send your environment with --ship" : "", obstacle);
+}
+
+static const char *missing_remedy(struct workplace *place, const char *name, char text[PATH_BYTES])
+{
+    if (remedy_may_help(&place->software) &&
+        software_find_command(&place->software.offer, SOFTWARE_USES_SYSTEM, name))
+        return software_remedy(&place->software, name, text);
     if (program_interpreter_folder(name))
-        return "install it there: PVM does not send an interpreter or a venv";
+        return "install it there";
     if (place->launch.has_ranks)
-        return "install it there: PVM sends neither installed scripts nor tools such as env";
+        return "install it there: a detached run sends no installed scripts, nor tools like env";
     return "install it there, or send it: write --copy and the program's path";
 }
 

@@ -65,7 +65,7 @@ struct workplace {
     char own[OWN_COUNT][PATH_BYTES + 32]; /* as into these */
     char own_tmpdir[PATH_BYTES + 32];     /* and with --private-tmp into this */
     struct strbuf view_variable;          /* or with --same-path into this */
-    struct strbuf software_variable;      /* or into this */
+    struct strbuf software_variables;     /* or into this word list */
     struct strbuf ceiling;                /* GIT_CEILING, if the jobs need it */
     const char *search;                   /* the jobs' PATH */
 };

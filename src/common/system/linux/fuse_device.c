@@ -28,6 +28,16 @@ int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
     return -1;
 }
 
+/* Until a mount, the device refuses a read. A container may have /dev/null in its place. */
+bool fuse_device_is_usable(void)
+{
+    char byte;
+    int fd = open("/dev/fuse", O_RDWR | O_NONBLOCK | O_CLOEXEC);
+    const bool is_usable = fd >= 0 && read(fd, &byte, 1) < 0;
+    fd_close(&fd);
+    return is_usable;
+}
+
 /* Any fatal signal but those with a core leaves SIGKILL pending in each thread. One that closes
  * its files at its exit has taken that signal, and has no memory any more. */
 bool fuse_device_caller_is_killed(pid_t thread)

@@ -3,6 +3,7 @@
 #undef _FORTIFY_SOURCE
 #include "system/linux/open_hook_programs.h"
 
+#include "system/linux/open_hook_loads.h"
 #include "system/linux/open_library.h"
 #include "system/linux/open_program.h"
 #include "system/linux/open_tracks.h"
@@ -115,6 +116,7 @@ static int make_start(const struct launch *launch, const struct open_start *star
     if (!launch->execute)
         return launch->spawn(launch->pid, start->path, launch->actions, launch->attributes,
                              start->argv, start->environment);
+    loads_settle();
     library_end();
     const int status = launch->execute(start->path, start->argv, start->environment);
     if (view->record && library_owns_memory())
@@ -438,6 +440,7 @@ void *hook_popen(const char *command, const char *mode)
 
 HOOK(void, _exit, int status)
 {
+    loads_settle();
     library_end();
     NEXT(_exit)(status);
 }

@@ -17,8 +17,7 @@
 #include <unistd.h>
 
 #pragma weak dladdr
-
-#define PER_THREAD static thread_local __attribute__((tls_model("initial-exec")))
+#pragma weak dl_iterate_phdr
 
 enum { VERSION_IS_OLD = 0x8000, NAME_BYTES = 32 };
 
@@ -45,6 +44,7 @@ struct symbols {
     const char *names;
     const uint16_t *versions;
     const uint32_t *gnu_hash, *hash;
+    size_t soname_at; /* in |names|; 0 = none */
 };
 
 /* Some loaders add the base to these addresses, and others do not. */
@@ -60,6 +60,9 @@ static struct symbols symbols_of(const struct link_map *object)
             break;
         case DT_STRTAB:
             symbols.names = address;
+            break;
+        case DT_SONAME:
+            symbols.soname_at = item->d_un.d_val;
             break;
         case DT_VERSYM:
             symbols.versions = address;
@@ -155,6 +158,30 @@ bool library_is_in_one_object(const void *one, const void *other)
 bool library_is_in_program(const void *address)
 {
     return first_object() && library_is_in_one_object(address, first_object()->l_ld);
+}
+
+const char *library_path_of(const void *address)
+{
+    Dl_info object;
+    return dladdr && dladdr(address, &object) && object.dli_fname ? object.dli_fname : "";
+}
+
+/* One call searches the whole list, which dl_iterate_phdr() keeps from changing. */
+static int search_objects(struct dl_phdr_info *first, size_t size_bytes, void *name)
+{
+    for (const struct link_map *object = first_object(); object; object = object->l_next) {
+        const struct symbols symbols = symbols_of(object);
+        const char *slash = object->l_name ? strrchr(object->l_name, '/') : nullptr;
+        if ((slash && is_same_name(slash + 1, name)) ||
+            (symbols.names && is_same_name(symbols.names + symbols.soname_at, name)))
+            return 1;
+    }
+    return -1;
+}
+
+bool library_is_loaded(const char *name)
+{
+    return !dl_iterate_phdr || !first_object() || dl_iterate_phdr(search_objects, (char *)name) > 0;
 }
 
 static long fail_as_missing(void)

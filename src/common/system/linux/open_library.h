@@ -11,6 +11,7 @@ struct next {
     void *_Atomic function;
 };
 
+#define PER_THREAD static thread_local __attribute__((tls_model("initial-exec")))
 #define WEAK __attribute__((weak, visibility("default")))
 #define AS(name) __asm__(name) __attribute__((visibility("default")))
 
@@ -73,6 +74,10 @@ bool library_has(const char *name);
 /* True if both addresses are in the program, or in the same shared library. */
 bool library_is_in_one_object(const void *one, const void *other);
 bool library_is_in_program(const void *address);
+/* True if a loaded file has the last name |name|, or that as its DT_SONAME. */
+bool library_is_loaded(const char *name);
+/* The path of the file that has |address|, or "". */
+const char *library_path_of(const void *address);
 
 /* The view of this process, or one without a record while this thread is paused. */
 struct view *library_view(void);

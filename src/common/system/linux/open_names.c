@@ -80,6 +80,16 @@ bool names_is_left_out(const struct view *view, const char *path, unsigned wishe
            (*path == '/' && is_of_system(view->record, path, wishes));
 }
 
+/* Programs do without their translations and compiled modules. */
+bool names_is_of_software(const struct view *view, const char *path)
+{
+    return view->record && path &&
+           (lies_in(path, "/usr") || lies_in(path, "/bin") || lies_in(path, "/sbin") ||
+            lies_in(path, "/lib")) &&
+           is_of_system(view->record, path, NAME_IS_MISSING) && !strstr(path, "/locale") &&
+           !strstr(path, COMPILED_MODULES);
+}
+
 /* Each host compiles Python's modules for itself. Returns the place of that directory. */
 static const char *find_compiled_modules(const char *name)
 {

@@ -25,6 +25,8 @@ enum name_wish {
 
 /* A cheap test that needs no view_enter(). True if names_find() would surely return 0. */
 bool names_is_left_out(const struct view *view, const char *path, unsigned wishes);
+/* True if a miss of |path| is left out, but may mean that some software is not installed. */
+bool names_is_of_software(const struct view *view, const char *path);
 /* Returns the id of an entry that has begun, or 0 if the path is left out. It notes a look at the
  * links on the way. */
 uint32_t names_find(struct view *view, struct path_at at, unsigned wishes);

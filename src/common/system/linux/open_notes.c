@@ -242,9 +242,31 @@ static bool is_telling(int failure)
            failure == EISDIR || failure == ENOTEMPTY || failure == EINVAL || failure == EROFS;
 }
 
+[[gnu::noinline]] void notes_lack(struct view *view, enum open_lack kind, const char *const *pieces)
+{
+    char name[PATH_MAX];
+    size_t length = strlen(OPEN_LACK_PREFIX);
+    if (!view_enter(view))
+        return;
+    const int saved_errno = errno;
+    memcpy(name, OPEN_LACK_PREFIX, sizeof(OPEN_LACK_PREFIX));
+    name[length++] = (char)kind;
+    for (; *pieces; pieces++) {
+        for (const char *at = *pieces; *at && length < sizeof(name) - 1; at++)
+            name[length++] = *at;
+    }
+    const uint32_t id = view_find(view, name, length);
+    if (id)
+        open_entry_mark_lack(view_entry(view, id));
+    view_leave(view);
+    errno = saved_errno;
+}
+
 void notes_after(struct view *view, struct call *call, int failure)
 {
     const unsigned wishes = failure == ENOENT ? NAME_IS_MISSING : wishes_of(call);
+    if (failure == ENOENT && !may_change(call) && names_is_of_software(view, call->at.path))
+        notes_lack(view, OPEN_LACKS_FILE, (const char *const[]){call->at.path, nullptr});
     if ((failure && !is_telling(failure)) || is_left_out(view, call, wishes) || !view_enter(view)) {
         call->id = 0;
         return;

@@ -54,5 +54,7 @@ void notes_foresee(struct view *view, struct call *call);
 /* For a successful call on a descriptor, which is in the |directory| of |at|. */
 void notes_by_descriptor(struct view *view, struct call call);
 void notes_event(struct view *view, uint32_t id, enum open_event event);
+/* The note is made of the |pieces|, which end with nullptr. It is cut at PATH_MAX. */
+void notes_lack(struct view *view, enum open_lack kind, const char *const *pieces);
 
 #endif

@@ -8,6 +8,11 @@ int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
     return -1;
 }
 
+bool fuse_device_is_usable(void)
+{
+    return false;
+}
+
 bool fuse_device_caller_is_killed(pid_t thread)
 {
     return false;

@@ -10,6 +10,7 @@
 #include "pvmd/tasks/users_software.h"
 
 #include <stdlib.h>
+#include <limits.h>
 #include <string.h>
 
 const char *folder_entry_address(const struct child_start *child)
@@ -48,7 +49,8 @@ static const char *const *make_environment(struct arena *arena, const struct chi
     return str_list_length(list) == count ? list : NULL;
 }
 
-/* A node may see a program of the folder only once it has its copy, so the entry looks for it. */
+/* A node may see a program of the folder, or one of --ship, only once it has its copy, so the entry
+ * looks for it. */
 static int pass_as_argument(struct arena *arena, struct child_request *request)
 {
     const size_t count = str_list_length(request->argv);
@@ -68,12 +70,13 @@ static int pass_as_argument(struct arena *arena, struct child_request *request)
 static bool find_in_software(const struct child_request *request, char *path, size_t size_bytes)
 {
     return users_software_find(environment_value(request->environment, FOLDER_VARIABLE "="),
-                               request->file, path, size_bytes);
+                               request->file, false, path, size_bytes);
 }
 
 int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
                          struct child_request *request)
 {
+    char path[PATH_MAX];
     struct arena *arena = &daemon->effects.arena;
     const char *address = folder_entry_address(child), *self = daemon->own_path;
     if (!address)
@@ -86,7 +89,9 @@ int folder_entry_prepare(struct daemon *daemon, struct child_start *child,
     const bool is_far = child->compute_node && pool_is_far(daemon);
     if (!child->compute_node)
         request->find_elsewhere = find_in_software;
-    if (is_far && folder_address_rest(address, request->file) &&
+    const bool is_shipped = child->compute_node &&
+                            users_software_find(address, request->file, true, path, sizeof(path));
+    if ((is_shipped || (is_far && folder_address_rest(address, request->file))) &&
         pass_as_argument(arena, request) < 0)
         return -1;
     child->argv = request->argv;

@@ -544,9 +544,9 @@ void program_search_provide(const struct program_question *question, struct prog
             answer->status = PROGRAM_MUST_BE_FETCHED;
         return;
     }
-    if (!question->query.is_for_task && !question->query.is_for_nodes &&
-        users_software_find(question->address, program.files[0].name, result.path,
-                            sizeof(result.path)))
+    if (!question->query.is_for_task &&
+        users_software_find(question->address, program.files[0].name, question->query.is_for_nodes,
+                            result.path, sizeof(result.path)))
         program_answer_with(answer, result.path, "", NULL);
     else if (other_build_is_needed(question, &program))
         provide_foreign(question, &program, answer);

@@ -61,14 +61,17 @@ static const char *find_covered(const struct software_offer *offer, enum softwar
     return strchr(file, '/') ? nullptr : software_find_command(offer, use, file);
 }
 
-bool users_software_find(const char *address, const char *file, char *path, size_t size_bytes)
+bool users_software_find(const char *address, const char *file, bool is_for_node, char *path,
+                         size_t size_bytes)
 {
     struct folder_address parsed;
     struct software_offer offer;
-    const char *found = nullptr;
     const char *text = folder_address_parse(&parsed, address) ? parsed.software : "";
     software_offer_parse(&offer, text);
-    if (find_covered(&offer, SOFTWARE_USES_SYSTEM, file) &&
+    const char *found = software_find_shipped(&offer, file);
+    if (found != file && strchr(file, '/'))
+        found = nullptr;
+    if (!found && !is_for_node && find_covered(&offer, SOFTWARE_USES_SYSTEM, file) &&
         software_may_be_taken(&offer, settings_text(SETTING_PVM_HOST_SOFTWARE)))
         found = find_covered(&offer, use_of(text), file);
     const bool is_found = found && str_copy(path, size_bytes, found) == 0;

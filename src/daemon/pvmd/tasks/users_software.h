@@ -9,7 +9,9 @@
 /* Call it once, before the event loop. */
 void users_software_locate(const char *own_path);
 /* Returns true and writes the |path| if a task with the FOLDER_VARIABLE |address|, which may be
- * nullptr, will see her |file|. It blocks, and any thread may call it. */
-bool users_software_find(const char *address, const char *file, char *path, size_t size_bytes);
+ * nullptr, will see her |file|, or get it by --ship. Compute nodes see nothing. It blocks, and any
+ * thread may call it. */
+bool users_software_find(const char *address, const char *file, bool is_for_node, char *path,
+                         size_t size_bytes);
 
 #endif

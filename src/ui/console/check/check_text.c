@@ -3,12 +3,14 @@
 #include "console/check/check_text.h"
 
 #include "base/copies.h"
+#include "base/software.h"
 #include "console/check/check_facts.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
 #include "wire/reason.h"
 
 #include <string.h>
+#include <sys/utsname.h>
 
 #define OPEN_PORTS "set PVM_PORTS=FIRST-LAST and open these ports"
 #define CLOCK_SLACK_S 1.0
@@ -210,14 +212,46 @@ static void judge_mounts(const struct check_text *text)
         print_step(text, "mount", RESULT_NOTE, "%s", text_of(text, "no_mount"));
 }
 
+static void judge_software(const struct check_text *text)
+{
+    char kind[LINE_BYTES];
+    struct utsname own = {0};
+    uname(&own);
+    str_format(kind, sizeof(kind), SOFTWARE_KIND_FORMAT, own.sysname, own.machine);
+    if (facts_text(text->facts, "node_refusal", NULL))
+        print_step(text, "yours", RESULT_NOTE,
+                   "Slurm's nodes keep their own software; --ship sends your Python environment");
+    else if (!has_value(text, "kind", kind))
+        print_step(text, "yours", RESULT_NOTE,
+                   "it is %s, and your software is for %s; install the same there",
+                   text_of(text, "kind"), kind);
+    else if (!has_value(text, "obstacle", ""))
+        print_step(text, "yours", RESULT_NOTE,
+                   "it cannot use your software, because %s. --ship sends your Python environment",
+                   text_of(text, "obstacle"));
+    else
+        print_step(text, "yours", RESULT_OK, "it can use your software");
+}
+
+static void judge_sharing(const struct check_text *text)
+{
+    if (has_value(text, "no_share", ""))
+        print_step(text, "share", RESULT_OK, "it allows --share-folder");
+    else
+        print_step(text, "share", RESULT_NOTE, "it does not allow --share-folder, because %s",
+                   text_of(text, "no_share"));
+}
+
 static void judge_probe(const struct check_text *text)
 {
-    static const char *const steps[] = {"direct", "clock", "folder", "mount"};
+    static const char *const steps[] = {"direct", "clock", "folder", "mount", "yours", "share"};
     if (has_value(text, "unprobed", "")) {
         judge_direct_route(text);
         judge_clock(text);
         judge_folder(text);
         judge_mounts(text);
+        judge_software(text);
+        judge_sharing(text);
         return;
     }
     print_step(text, steps[0], RESULT_NOTE,

@@ -220,6 +220,8 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--detached");
     else
         text_addf(&options, "--software%c%s%c", 0, launch->software ? launch->software : "", 0);
+    if (launch->ships)
+        words_add(&options, "--ship");
     ARRAY_EACH(part, launch->parts, launch->part_count)
         add_runs(part, &options);
     if (launch->saver) {
@@ -315,6 +317,29 @@ static bool were_members_killed(const struct launch *launch, int status)
            saver_has_checkpoint(launch->saver) && !saver_has_all_ends(launch->saver);
 }
 
+/* The verdict comes first, since it lets the hosts' witnesses read the scripts. */
+static void tell_hints(const struct launch *launch)
+{
+    struct strbuf request = {0}, answer = {0};
+    if (failures.length > 0 || *shared_files_fault())
+        return;
+    ask_verdict();
+    read_verdict();
+    if (failures.length > 0 || *shared_files_fault())
+        return;
+    text_addf(&request, "explain");
+    if (!launch->has_ranks && launch->started_count == 0)
+        host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
+    folder_client_ask(&client, request.text, &answer);
+    strbuf_fini(&request);
+    shared_files_take(&answer);
+    note_results(&answer);
+    WORDS_EACH(word, &answer)
+        if (*word == FOLDER_HINT)
+            out_explain("%s", word + 1);
+    explain_failures(&answer);
+}
+
 bool folder_copies_close(struct launch *launch, int status)
 {
     char request[32];
@@ -323,6 +348,8 @@ bool folder_copies_close(struct launch *launch, int status)
         return true;
     if (!launch->is_cut_off)
         read_verdict();
+    if (status != 0 && !launch->is_cut_off && !launch->end_signal && !launch->has_loss)
+        tell_hints(launch);
     detach_lock_folder(true);
     const char *verb = were_members_killed(launch, status) ? "abort" : "end";
     str_format(request, sizeof(request), "%s %s=%zu", verb, launch->has_loss ? "" : "*",

@@ -201,6 +201,8 @@ bool launch_prepare(struct launch *launch)
         out_explain("--software takes mine or host, not \"%s\"", launch->software);
     else if (launch->detaches && software_read_choice(launch->software) == SOFTWARE_MINE)
         out_explain(SOFTWARE_DETACHED_REFUSAL);
+    else if (launch->detaches && launch->ships)
+        out_explain(SOFTWARE_DETACHED_SHIP_REFUSAL);
     else if (launch->name && !launch->detaches)
         out_explain("only a detached program has a name; add --detach, or leave out --name");
     else if ((launch->check_commits || launch->check_ignored.length > 0) && !launch->checks_restart)

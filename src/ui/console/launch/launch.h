@@ -86,6 +86,7 @@ struct launch {
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */
     const char *software;    /* --software; NULL = not given */
+    bool ships;              /* --ship */
     struct strbuf folders;   /* then the table in the record of the owner */
     struct strbuf input;     /* read from standard input; under --restart all so far */
     int rerun_count;

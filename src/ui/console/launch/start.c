@@ -39,27 +39,15 @@ static void lead_into_copy(char *program, const char *folder)
     }
 }
 
-static void explain_python(const struct launch *launch, const char *program)
-{
-    if (!program_interpreter_folder(program) ||
-        !str_has_prefix(program_last_name(program), "python"))
-        return;
-    if (launch->has_ranks)
-        out_explain("PVM does not send Python and its packages; install them on each host");
-    else
-        out_explain("PVM does not send Python and its venv; make that venv on each host, or start "
-                    "the tasks from Python by pvm.spawn(\"script.py\", count=N), which brings the "
-                    "script and the package pvm; pvm.Executor(ship=True) sends a whole venv");
-}
-
 static void explain_unstarted(const struct launch *launch, const struct launch_part *part,
                               int started, int error)
 {
     out_explain("%s: %d of %u %s did not start, so none runs: %s", part->program,
                 (int)part->count - started, part->count, launch->has_ranks ? "ranks" : "tasks",
                 pvm_text(error));
-    if (error == PvmNoFile && file_is_executable(part->program))
-        explain_python(launch, part->program);
+    if (error == PvmNoFile && launch->hosts.users_host && program_interpreter_folder(part->program))
+        out_explain("a detached run does not use your software; install %s on each host",
+                    program_last_name(part->program));
     if (started == 0 && !strchr(part->program, '/') && access(part->program, F_OK) == 0)
         start_explain_unfit(part->program);
 }

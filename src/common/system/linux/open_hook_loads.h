@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The library's functions that note the failures of dlopen(). */
+#ifndef SYSTEM_LINUX_OPEN_HOOK_LOADS_H
+#define SYSTEM_LINUX_OPEN_HOOK_LOADS_H
+
+/* Notes the outcome of this thread's last dlopen(). Call it before the program ends. */
+void loads_settle(void);
+
+#endif
