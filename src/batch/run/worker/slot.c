@@ -393,6 +393,41 @@ static bool exceeds_memory(struct slot *slot, struct job_processes_memory used)
     return true;
 }
 
+struct slot_array {
+    struct slot *slots;
+    uint32_t count;
+};
+
+static struct slot *slot_of_process(const struct slot_array *all, pid_t pid)
+{
+    const pid_t session = getsid(pid);
+    for (struct slot *slot = all->slots; slot < all->slots + all->count; slot++)
+        if (slot->session && slot->session == session)
+            return slot;
+    const uint64_t job = job_processes_marked_job(all->slots->place->guard, pid);
+    for (struct slot *slot = all->slots; slot < all->slots + all->count; slot++)
+        if (slot->session && slot->job.number == job)
+            return slot;
+    return NULL;
+}
+
+static void add_memory(void *context, pid_t pid)
+{
+    struct slot *slot = slot_of_process(context, pid);
+    struct process process;
+    if (slot && proctable_read(pid, &process))
+        slot->resident_bytes += process.resident_bytes;
+}
+
+void slot_measure_all(struct slot *slots, uint32_t count)
+{
+    if (count == 0)
+        return;
+    for (uint32_t i = 0; i < count; i++)
+        slots[i].resident_bytes = 0;
+    proctable_each(add_memory, &(struct slot_array){slots, count});
+}
+
 /* A job that exceeds its memory gets SIGKILL at once, unless the user has given --term-seq. */
 void slot_check_memory(struct slot *slot)
 {

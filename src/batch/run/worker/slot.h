@@ -69,7 +69,9 @@ bool slot_start(struct slot *slot, const struct binding *job, bool may_wait);
 bool slot_read(struct slot *slot, int stream);
 /* Writes more of the job's block, after taking |record| unless that is NULL. */
 void slot_feed(struct slot *slot, const struct record *record);
-/* |resident_bytes| is the sum over the job's processes, which may count a page many times. */
+/* Sets each |resident_bytes| to the sum over the job's processes, which may count a page many
+ * times. */
+void slot_measure_all(struct slot *slots, uint32_t count);
 void slot_check_memory(struct slot *slot);
 /* Ends the job as a timeout does, unless it is over or being ended. */
 void slot_cancel(struct slot *slot);

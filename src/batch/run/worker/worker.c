@@ -171,37 +171,9 @@ static void start_backlog(struct worker *worker)
 
 /* ---- memory, and the other users ---- */
 
-static struct slot *slot_of_process(struct worker *worker, pid_t pid)
-{
-    const pid_t session = getsid(pid);
-    SLOTS_EACH(slot, worker)
-    if (slot->session && slot->session == session)
-        return slot;
-    const uint64_t job = job_processes_marked_job(worker->place.guard, pid);
-    SLOTS_EACH(slot, worker)
-    if (slot->session && slot->job.number == job)
-        return slot;
-    return NULL;
-}
-
-static void add_memory(void *context, pid_t pid)
-{
-    struct slot *slot = slot_of_process(context, pid);
-    struct process process;
-    if (slot && proctable_read(pid, &process))
-        slot->resident_bytes += process.resident_bytes;
-}
-
-static void measure_slots(struct worker *worker)
-{
-    SLOTS_EACH(slot, worker)
-    slot->resident_bytes = 0;
-    proctable_each(add_memory, worker);
-}
-
 static void check_memory(struct worker *worker)
 {
-    measure_slots(worker);
+    slot_measure_all(worker->slots, worker->slot_count);
     SLOTS_EACH(slot, worker)
     slot_check_memory(slot);
     worker->memory_check_us = now_us() + MEMORY_CHECK_US;
@@ -213,7 +185,7 @@ static uint64_t measure_needed_memory(void *context)
     struct worker *worker = context;
     uint64_t bytes = 0;
     if (now_us() >= worker->recount_us) {
-        measure_slots(worker);
+        slot_measure_all(worker->slots, worker->slot_count);
         worker->recount_us = now_us() + RECOUNT_US;
     }
     SLOTS_EACH(slot, worker)
