@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Ranks and tasks on compute nodes that do not see the user's directory."""
+import os
 import shlex
 import sys
 
@@ -64,5 +65,15 @@ def test_an_unwatched_node_that_sees_the_directory_may_have_missed_a_change(site
 
 def test_nodes_that_work_in_one_copy_may_share_a_file(site):
     outcome, project = launch(site, ["c1", "c2"], RANKS, "echo $SLURMD_NODENAME >>input")
+    assert outcome.status == 0, outcome
+    assert sorted((project / "input").read_text().split()) == ["c1", "c2", "old"]
+
+
+def test_nodes_mount_a_shared_directory(site):
+    if not os.access("/dev/fuse", os.R_OK | os.W_OK):
+        pytest.skip("needs /dev/fuse")
+    script = ("echo $SLURMD_NODENAME >>input; "
+              "until grep -q c1 input && grep -q c2 input; do sleep 0.05; done")
+    outcome, project = launch(site, ["c1", "c2"], f"{RANKS} --share-folder", script)
     assert outcome.status == 0, outcome
     assert sorted((project / "input").read_text().split()) == ["c1", "c2", "old"]

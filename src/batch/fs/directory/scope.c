@@ -89,7 +89,7 @@ bool scope_is_per_host(const struct scope *scope, const struct location *locatio
     return *location->name && per_host_matches(&scope->per_host, location->name);
 }
 
-/* ---- what is shown ---- */
+/* ---- hidden files ---- */
 
 static bool is_hidden_in_home(const struct scope *scope, const char *path)
 {

@@ -446,7 +446,10 @@ struct reply store_serve(struct store *store, const struct request *request)
         reply.outcome = OUTCOME_PER_HOST;
         reply.text = store->directory.name;
     } else if (failure == FAILURE_HIDDEN) {
-        reply = (struct reply){request->number, OUTCOME_HIDDEN, EACCES, .text = store->file.name};
+        reply = (struct reply){.number = request->number,
+                               .outcome = OUTCOME_HIDDEN,
+                               .failure = EACCES,
+                               .text = store->file.name};
     } else if (failure) {
         reply.outcome = is_fault(request->verb, failure) ? OUTCOME_FAULT : OUTCOME_FAILED;
         reply.failure = failure;
