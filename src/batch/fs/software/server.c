@@ -208,7 +208,8 @@ static int read_block(int fd, uint64_t version, uint64_t offset, struct wr *bloc
         return failure ? failure : ESTALE;
     const size_t length = (size_t)MIN_OF(size_bytes - offset, (uint64_t)BLOCK_BYTES);
     uint8_t *bytes = wr_space(block, length);
-    need_memory(bytes != nullptr);
+    if (!bytes)
+        return ENOMEM;
     for (size_t done = 0; done < length;) {
         const ssize_t got = pread(fd, bytes + done, length - done, (off_t)(offset + done));
         if (got <= 0)

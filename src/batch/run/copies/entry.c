@@ -2,6 +2,7 @@
 /* The process keeps its pid, descriptors and signals, since it becomes the task. */
 #include "run/copies/entry.h"
 
+#include "base/check.h"
 #include "base/environment.h"
 #include "base/mem.h"
 #include "base/mounted.h"
@@ -424,6 +425,7 @@ static void prepare_task(struct entry *entry, char **command)
 static void execute_task(struct entry *entry, char **argv)
 {
     const bool is_watched = entry->watch.record && !getenv(FOLDER_UNWATCHED);
+    CHECK(*argv != nullptr);
     unsetenv(FOLDER_UNWATCHED);
     unsetenv(FOLDER_WATCHED);
     unsetenv(FOLDER_PROGRAM);
