@@ -33,7 +33,7 @@ def new_folder(site):
 
 def reports(folder):
     """The facts of each task, by its number."""
-    return [dict(line.split(" ", 1) for line in path.read_text().splitlines() if " " in line)
+    return [dict(line.split(" ", 1) for line in path.read_text().split("\n") if " " in line)
             for path in sorted(folder.glob("[0-9]"))]
 
 

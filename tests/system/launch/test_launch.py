@@ -21,7 +21,8 @@ pytestmark = [pytest.mark.sanitize, pytest.mark.newer, pytest.mark.generic, pyte
 
 # The rows of the table in pvm-mpp(7).
 OF_PVM = (r"variable:PVM.*", r"descriptor:[012]", "terminal")
-OF_NODES = (r"variable:(SLURM|FI_OFI_).*", r"hard:.*", "Cpus_allowed:")
+# Nodes may have separate disks, so their tasks get the recorder, which needs an option of ASan.
+OF_NODES = (r"variable:(SLURM|FI_OFI_).*", "variable:ASAN_OPTIONS", r"hard:.*", "Cpus_allowed:")
 FACTS = {"status": 0, "exact": True, "Umask:": "0027"}
 
 
