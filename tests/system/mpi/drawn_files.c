@@ -82,7 +82,7 @@ static long do_read(const struct step *step)
     const size_t size = size_of(step->numbers[0]) / 8 + 1;
     long sum = 0;
     for (size_t i = 0; i < 4; i++) {
-        const off_t offset = (off_t)(step->numbers[1] % 3 * 1000 + i * size);
+        const off_t offset = (off_t)((size_t)(step->numbers[1] % 3) * 1000 + i * size);
         const ssize_t got = pread(*step->fd, bytes, size, offset);
         if (got < 0)
             return -1;

@@ -69,7 +69,7 @@ bool users_software_find(const char *address, const char *file, bool is_for_node
     const char *text = folder_address_parse(&parsed, address) ? parsed.software : "";
     software_offer_parse(&offer, text);
     const char *found = software_find_shipped(&offer, file);
-    if (found != file && strchr(file, '/'))
+    if (found && found != file && strchr(file, '/'))
         found = nullptr;
     if (!found && !is_for_node && find_covered(&offer, SOFTWARE_USES_SYSTEM, file) &&
         software_may_be_taken(&offer, settings_text(SETTING_PVM_HOST_SOFTWARE)))

@@ -83,10 +83,10 @@ struct launch {
     bool copies_folder, has_same_path;
     bool shares_folder;      /* implies the first of these */
     bool is_copy_implied;    /* by `pvm mpirun`, so the limit of `pvm run` applies */
+    bool ships;              /* --ship */
     struct strbuf read_only; /* word list */
     struct strbuf per_host;  /* word list: patterns */
     const char *software;    /* --software; NULL = not given */
-    bool ships;              /* --ship */
     struct strbuf folders;   /* then the table in the record of the owner */
     struct strbuf input;     /* read from standard input; under --restart all so far */
     int rerun_count;
