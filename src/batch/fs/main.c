@@ -20,12 +20,19 @@ static int print_version(char **words)
     return 0;
 }
 
+static int print_help(char **words)
+{
+    puts("usage: " FS_PROGRAM " --version\nPVM starts this program itself; see pvm-files(7).");
+    return 0;
+}
+
 static const struct role {
     const char *option;
     int count; /* of the further arguments, which |main| gets */
     int (*main)(char **words);
 } roles[] = {
     {"--version", 0, print_version},
+    {"--help", 0, print_help},
     {SOFTWARE_TRIAL_OPTION, 1, software_trial_main},
     {SOFTWARE_CHECK_OPTION, 1, software_check_main},
     {SOFTWARE_AGENT_OPTION, 1, software_agent_main},

@@ -67,6 +67,7 @@ SPECIAL = [
     (r"^pvm -- -np 1", "pvm -np 1 --"),
     (r"^pvm --name", "pvm --detach --name"), (r"--input \{file\}", "--input hosts"),
     (r"^pvm --check-.*", "pvm help options"),  # they need a team: teams/test_check_restart.py
+    (r"^pvm (run )?--ship.*", "pvm help options"),  # it needs a venv: test_lacking_software.py
     (r"local (partition|account|time|salloc)=", r"local slurm=1 \1="),
     (r"^pvm (-l )?\{program\}", r"pvm \1-np 1 {program}"),  # outside of a job
     (r"^(pvm -[dn].*) \{command\}", r"\1 spawn {program}"),  # it starts the daemon
@@ -265,7 +266,8 @@ def test_each_program_has_a_page_help_and_both_versions(stage, prefix):
     version = re.search(r"version: '(.*?)'", (SOURCE / "meson.build").read_text())[1]
     for name in sorted(path.name for path in prefix.glob("bin/*")):
         assert list(prefix.glob(f"share/man/man[18]/{name}.*")), name
-        assert stage.succeeds(name, "--help").out.startswith("usage: " + name.replace("-", " "))
+        typed = name.replace("pvm-run", "pvm run")
+        assert stage.succeeds(name, "--help").out.startswith("usage: " + typed)
         said = stage.succeeds(name, "--version").out
         assert said.startswith(name) and version in said and "3.4.6" in said
 
