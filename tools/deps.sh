@@ -177,6 +177,8 @@ file /usr/share/espresso/pseudo quantum-espresso-data field?
 cmd  nwchem.openmpi nwchem-openmpi      field?
 file /usr/share/nwchem/libraries nwchem-data field?
 file /usr/lib/R/site-library/Rmpi r-cran-rmpi field?
+cmd  gerris2D       gerris              field?
+file /usr/lib/python3/dist-packages/mpi4py_fft python3-mpi4py-fft field?
 cmd  ncmpidump      pnetcdf-bin         field?
 lib  pnetcdf        libpnetcdf-dev      field?
 lib  hdf5-openmpi   libhdf5-openmpi-dev field?

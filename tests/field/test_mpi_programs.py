@@ -100,20 +100,72 @@ CASES = {
     "rmpi": ("/usr/lib/R/site-library/Rmpi", SLAVES, "Rscript input", "grep ^result out")}
 SPAWNING = POOL, SLAVES
 
+FLOW = """
+    2 2 GfsSimulation GfsBox GfsGEdge {} {
+      Time { iend = 5 }
+      Refine 4
+      Source V 1
+      OutputScalarNorm { istep = 1 } norms { v = Velocity }
+    }
+    GfsBox { pid = 0 }
+    GfsBox { pid = 1 }
+    1 2 right
+    2 1 right
+"""
 
-@pytest.mark.parametrize("needed, text, command, result", CASES.values(), ids=CASES)
-def test_a_program_gives_the_result_of_open_mpi(vm, hosts, needed, text, command, result):
+FOURIER = """
+    import numpy
+    from mpi4py import MPI
+    from mpi4py_fft import PFFT, newDistArray
+
+    world = MPI.COMM_WORLD
+    plan = PFFT(world, [16, 16, 16], dtype=float, planner_effort="FFTW_ESTIMATE")
+    values = newDistArray(plan, False)
+    values[:] = numpy.random.default_rng(world.rank).random(values.shape)
+    total = world.allreduce(float(abs(plan.forward(values)).sum()))
+    if world.rank == 0:
+        print(f"result {total:.8f}")
+"""
+
+PYTHON_PACKAGES = "/usr/lib/python3/dist-packages"
+# As CASES, but the hosts lack what the case needs, and so use the user's.
+LACKED = {"gerris": ("/usr/bin/gerris2D", FLOW, "gerris2D input", "cat norms"),
+          "fft": (f"{PYTHON_PACKAGES}/mpi4py_fft", FOURIER, "/usr/bin/python3 input",
+                  "grep ^result out")}
+
+
+def prepare(vm, needed, text):
     if not (vm.build.lib / "pvm3/mpi").is_dir() or vm.build.is_sanitized():
         pytest.skip("the MPI library needs 64-bit Linux and a build without sanitizers")
     if not shutil.which(needed) and not os.path.exists(needed):
         pytest.skip(f"{needed} is not installed")
     vm.write("input", textwrap.dedent(text))
+    vm.env |= {"OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
+
+
+def result_of_open_mpi(vm, command, result):
+    peer = "mpirun.openmpi --allow-run-as-root --oversubscribe --mca mpi_yield_when_idle 1"
+    return vm.sh(f"cp -r . ../peer && cd ../peer && {peer} {command} >out && {result}").out
+
+
+@pytest.mark.parametrize("needed, text, command, result", CASES.values(), ids=CASES)
+def test_a_program_gives_the_result_of_open_mpi(vm, hosts, needed, text, command, result):
+    prepare(vm, needed, text)
     if command == "hpcc":  # a smaller matrix and smaller blocks
         vm.sh(f"sed -e '6s/^[0-9]*/200/' -e '8s/^[0-9]*/20/' {HPCC_INPUT} >hpccinf.txt")
-    vm.env |= {"OMP_NUM_THREADS": "1", "OPENBLAS_NUM_THREADS": "1"}
     command = f"-n {1 if text in SPAWNING else 4} {command}"
-    peer = "mpirun.openmpi --allow-run-as-root --oversubscribe --mca mpi_yield_when_idle 1"
-    expected = vm.sh(f"cp -r . ../peer && cd ../peer && {peer} {command} >out && {result}").out
+    expected = result_of_open_mpi(vm, command, result)
     hosts.make("north")
     hosts.make("south")
     vm.sh(f"pvm mpirun --host localhost,north:2,south {command} >out && {result}", out=expected)
+
+
+@pytest.mark.parametrize("needed, text, command, result", LACKED.values(), ids=LACKED)
+def test_a_program_runs_on_hosts_that_lack_it(vm, hosts, needed, text, command, result):
+    prepare(vm, needed, text)
+    expected = result_of_open_mpi(vm, f"-n 2 {command}", result)
+    for host in hosts.make("north"), hosts.make("south"):
+        host.allow_fuse()
+        host.as_root(f"mount -t tmpfs none {PYTHON_PACKAGES}" if os.path.isdir(needed) else
+                     f"mount --bind /dev/null {needed}")
+    vm.sh(f"pvm mpirun --host north,south -n 2 {command} >out && {result}", out=expected)
