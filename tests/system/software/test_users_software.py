@@ -118,6 +118,29 @@ def test_her_venv_in_the_project_runs(vm, north, start):
     vm.sh(f"{start} python s.py", f"{vm.folder}/.venv 2.0\n", err="")
 
 
+@STARTERS
+def test_her_venv_in_the_project_runs_under_the_same_path(vm, north, start):
+    venv(vm, vm.folder / ".venv")
+    vm.write("s.py", "import units\nopen('out', 'w').write(units.version)\n")
+    vm.sh(f"{start} --same-path python $PWD/s.py && cat out", "2.0", err="")
+
+
+def test_a_project_that_is_her_venv_keeps_its_ignored_files(vm, north):
+    venv(vm, vm.folder)
+    vm.write(".pvmignore", "private.csv\nlib/\nbin/\n")
+    vm.write("private.csv", "1\n")
+    vm.write("s.py", "import os, sys, units\n"
+                     "print(units.version, os.path.exists(sys.prefix + '/private.csv'))\n")
+    vm.sh(f"{RUN} --once --per-host '*' python s.py", "2.0 False\n")
+
+
+def test_her_software_leaves_the_data_of_the_host_in_view(vm, north):
+    hide_tac(north)
+    north.as_root("mount -t tmpfs none /usr/local/share; mkdir /usr/local/share/pvm-db; "
+                  "printf '1\\n2\\n' >/usr/local/share/pvm-db/a")
+    vm.sh(f"{RUN} --once 'tac /usr/local/share/pvm-db/*'", "2\n1\n")
+
+
 def test_workers_of_python_run_in_her_venv(vm, north):
     venv(vm, vm.home / "venv")
     done = vm.python("""

@@ -104,7 +104,8 @@ static bool serve_once(struct agent *agent)
         if (!anchor_has_mounted(&agent->anchor, &agent->error))
             return false;
         agent->is_mounted = true;
-        holder_tell(FS_SERVES, "%d %ld", (int)agent->anchor.use, (long)agent->anchor.pid);
+        holder_tell(FS_SERVES, "%d %ld %s", (int)agent->anchor.use, (long)agent->anchor.pid,
+                    agent->anchor.top);
     }
     if (fds[HOLDER].revents) {
         listings_store(&mount->listings);

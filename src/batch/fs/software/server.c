@@ -28,14 +28,41 @@ enum { SETTLED_US = 3 * US_PER_S };
 struct server {
     struct peer agent;
     struct software_offer offer;
-    struct map held; /* by version: the descriptor of a file */
-    uint64_t salt;   /* for the identity of a file that no later run may take from the cache */
+    struct strbuf ignored; /* the patterns of her project */
+    bool hides_project;    /* they cannot be read */
+    struct map held;       /* by version: the descriptor of a file */
+    uint64_t salt; /* for the identity of a file that no later run may take from the cache */
 };
 
 /* ---- names ---- */
 
-static bool is_served(const char *path, const struct stat *status)
+/* A root may hold her project, as after `python -m venv .`, and .pvmignore applies there too. But
+ * an environment is often listed just because it is no part of a copy. */
+static bool is_ignored(const struct server *server, const char *path, const struct stat *status)
 {
+    char part[PATH_BYTES];
+    const char *project = software_word(&server->offer, SOFTWARE_PROJECT);
+    if (!project || *project != '/' || !project[1] || !path_lies_in(path, project) ||
+        str_equal(path, project))
+        return false;
+    const char *name = path + strlen(project) + 1;
+    path_format(part, "%.*s", (int)strcspn(name, "/"), name);
+    SOFTWARE_EACH(root, &server->offer, SOFTWARE_ENVIRONMENT_ROOT)
+    {
+        const bool is_of_root = str_equal(root, project)
+                                    ? is_one_of(part, NAMES("bin", "lib", "lib64", "pyvenv.cfg"))
+                                    : path_lies_in(root, project) && path_lies_in(path, root);
+        if (is_of_root)
+            return false;
+    }
+    return server->hides_project || ignore_reason(&server->ignored, path, name,
+                                                  S_ISDIR(status->st_mode)) == IGNORE_BY_PATTERN;
+}
+
+static bool is_served(const struct server *server, const char *path, const struct stat *status)
+{
+    if (is_ignored(server, path, status))
+        return false;
     if (S_ISLNK(status->st_mode))
         return !path_lies_in(path, SETTINGS_ROOT) || settings_are_of_software(path);
     if ((!S_ISREG(status->st_mode) && !S_ISDIR(status->st_mode)) ||
@@ -46,14 +73,14 @@ static bool is_served(const char *path, const struct stat *status)
 }
 
 /* Goes from the directory |fd|, which it closes, to the last name of |path|. */
-static int open_next(int fd, const char *path, const char *name)
+static int open_next(const struct server *server, int fd, const char *path, const char *name)
 {
     struct stat status;
     int next = -1;
     errno = ENOENT;
     if (!is_one_of(name, NAMES("", ".", "..")) &&
         fstatat(fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0) {
-        if (is_served(path, &status) && !S_ISLNK(status.st_mode))
+        if (is_served(server, path, &status) && !S_ISLNK(status.st_mode))
             next = openat(fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
         else
             errno = ENOENT;
@@ -76,7 +103,7 @@ static int open_served(const struct server *server, const char *path)
     for (const char *slash = path + strlen(root); fd >= 0 && *slash;) {
         const char *end = slash + 1 + strcspn(slash + 1, "/");
         path_format(part, "%.*s", (int)(end - path), path);
-        fd = open_next(fd, part, part + (slash + 1 - path));
+        fd = open_next(server, fd, part, part + (slash + 1 - path));
         slash = end;
     }
     return fd;
@@ -114,7 +141,8 @@ static void list_entry(const struct lister *lister, const char *name)
     char path[PATH_BYTES], target[PATH_BYTES] = "";
     struct stat status;
     path_format(path, "%s/%s", lister->path, name);
-    if (fstatat(lister->fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0 || !is_served(path, &status) ||
+    if (fstatat(lister->fd, name, &status, AT_SYMLINK_NOFOLLOW) < 0 ||
+        !is_served(lister->server, path, &status) ||
         (S_ISLNK(status.st_mode) && readlinkat(lister->fd, name, target, sizeof(target) - 1) < 0))
         return;
     const uint64_t version = version_of(&status), changed_ns = file_ctime_ns(&status);
@@ -256,6 +284,8 @@ int software_server_main(char **words)
     static struct server server;
     struct rd message;
     software_offer_parse(&server.offer, *words);
+    const char *project = software_word(&server.offer, SOFTWARE_PROJECT);
+    server.hides_project = project && *project && ignore_read(&server.ignored, project);
     server.salt = rand_u64();
     limits_raise_files();
     if (!peer_meet_agent(&server.agent))

@@ -187,9 +187,10 @@ static void enter_folder(struct entry *entry)
     const bool needs_mounts = same_path_is_needed(&entry->mounts, entry->real);
     if (needs_mounts || entry->anchor)
         set_view(entry);
-    if (needs_mounts)
-        same_path_enter(&entry->mounts, entry->real, SAME_PATH_SHARED, &entry->error);
-    else if (chdir(entry->real) < 0)
+    if (needs_mounts &&
+        same_path_enter(&entry->mounts, entry->real, SAME_PATH_SHARED, &entry->error) == 0)
+        borrowed_uncover(&entry->software, &entry->mounts, &entry->error);
+    else if (!needs_mounts && chdir(entry->real) < 0)
         text_fail(&entry->error, "%s: %s; start again", entry->real, strerror(errno));
 }
 

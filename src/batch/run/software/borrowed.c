@@ -39,7 +39,8 @@ static void take_answer(struct borrowed *borrowed, const char *answer)
     char *rest;
     borrowed->use = (enum software_use)strtol(answer, &rest, 10);
     borrowed->anchor = (pid_t)strtol(rest, &rest, 10);
-    str_copy(borrowed->shipped, sizeof(borrowed->shipped), rest + strspn(rest, " "));
+    str_copy(borrowed->anchor ? borrowed->top : borrowed->shipped, PATH_BYTES,
+             rest + strspn(rest, " "));
     SOFTWARE_EACH(root, &borrowed->offer, SOFTWARE_ENVIRONMENT_ROOT)
     {
         if (borrowed->use != SOFTWARE_USES_NONE)
@@ -176,6 +177,27 @@ int borrowed_join(const struct borrowed *borrowed, struct strbuf *error)
                          strerror(errno));
     if (has_directory)
         (void)!chdir(here);
+    return 0;
+}
+
+int borrowed_uncover(const struct borrowed *borrowed, const struct strbuf *covered,
+                     struct strbuf *error)
+{
+    char source[PATH_BYTES];
+    WORDS_EACH(root, &borrowed->roots) {
+        WORDS_EACH(directory, covered) {
+            const struct private_mount wish = {
+                .folder = path_format(source, "%s%s", borrowed->top, root),
+                .paths = (const char *const[]){root, nullptr}};
+            if (!path_lies_in(root, directory) || str_equal(root, directory) ||
+                file_exists_in(root, "bin"))
+                continue;
+            if (tree_make(root) < 0)
+                return fail_to_write(error, root);
+            if (private_mount_add(&wish, error) < 0)
+                return -1;
+        }
+    }
     return 0;
 }
 

@@ -3,8 +3,8 @@
  * The user's software on a host that has taken her offer (base/software.h).
  *
  * Its holder is the worker of a run, or the agent of a launch's copy. That stays outside, and
- * starts an agent of pvm-fs (src/batch/fs), which answers "USE PID": its enum software_use, and the
- * process that keeps the namespace. Each job or task joins that before it runs its program.
+ * starts an agent of pvm-fs (src/batch/fs), which answers "USE PID TOP": its enum software_use, the
+ * process that keeps the namespace, and its mount there. Each job or task joins that namespace.
  * A host that mounts nothing may get her environment by run/software/shipping.h.
  */
 #ifndef RUN_SOFTWARE_BORROWED_H
@@ -22,6 +22,7 @@ struct borrowed {
     struct software_offer offer;
     enum software_use use;
     pid_t anchor;
+    char top[PATH_BYTES];      /* of her files, among the mounts of the anchor */
     struct strbuf roots;       /* word list: the mounted paths */
     struct strbuf hindrance;   /* why the host cannot have software that it needs; or empty */
     bool is_tried, has_failed; /* for run/software/remedy.h */
@@ -52,6 +53,10 @@ bool borrowed_find(struct borrowed *borrowed, const char *offer, uint64_t key);
 /* Joins the namespace, if there is one, and stays in the working directory. The process must have
  * one thread. 0, or -1 with |error|. */
 int borrowed_join(const struct borrowed *borrowed, struct strbuf *error);
+/* After a copy was mounted at the paths of the word list |covered|: shows an environment that lies
+ * in her project again. The results are as for borrowed_join(). */
+int borrowed_uncover(const struct borrowed *borrowed, const struct strbuf *covered,
+                     struct strbuf *error);
 /* Leads the variables of a rank to her PVM's libraries, if it sees her /usr. */
 void borrowed_move_libraries(const struct borrowed *borrowed);
 

@@ -360,6 +360,18 @@ static bool is_news(struct hearing *hearing, const struct open_entry *entry)
     return set_add(&hearing->witness->told, key);
 }
 
+/* Under --same-path, an environment in her project is mounted in the copy. */
+static bool is_of_inner_environment(const struct hearing *hearing, const struct use *use)
+{
+    const struct strbuf *roots = hearing->around.scene->software;
+    char project[PATH_BYTES];
+    if (*use->name == '/' || str_equal(hearing->record->seen, hearing->record->directory) ||
+        !location_is_among(roots, use->there))
+        return false;
+    (void)location_find(&hearing->around, ".", true, project);
+    return !location_is_among(roots, project);
+}
+
 static void hear_uses(struct hearing *hearing, uint32_t since)
 {
     const struct open_record *record = hearing->record;
@@ -371,6 +383,8 @@ static void hear_uses(struct hearing *hearing, uint32_t since)
             location_is_among(hearing->around.scene->software, open_entry_name(record, entry)))
             continue;
         describe(hearing, entry, &use);
+        if (is_of_inner_environment(hearing, &use))
+            continue;
         if (use.flags & OPEN_EXISTED && imports_note_package(&witness->imports, use.here))
             continue;
         if (use.region != REGION_OWN)

@@ -403,10 +403,12 @@ int workplace_enter(const struct workplace *place, uint64_t job, const char *fol
     if (borrowed_join(&place->software, error) < 0 ||
         outside_places_enter(&place->outside, job, error) < 0)
         return -1;
-    if (place->mounts_folder)
-        return same_path_enter(&place->folders, *folder ? folder : place->here, SAME_PATH_ALONE,
-                               error);
-    return chdir(path) < 0 ? fail_to_write(error, path) : 0;
+    if (!place->mounts_folder)
+        return chdir(path) < 0 ? fail_to_write(error, path) : 0;
+    const char *copy = *folder ? folder : place->here;
+    if (same_path_enter(&place->folders, copy, SAME_PATH_ALONE, error) < 0)
+        return -1;
+    return borrowed_uncover(&place->software, &place->folders, error);
 }
 
 /* ---- the program ---- */
