@@ -157,6 +157,14 @@ def test_her_ignored_files_and_secrets_are_not_served(user):
     assert user.read(".env") == "hers\n"
 
 
+def test_an_ignored_file_is_not_continued(user):
+    user.write(".pvmignore", "*.log\n")
+    user.write("sum.log", "old\n")
+    script(user, "turn 1 'rm -f sum.log; echo new >>sum.log; :'")
+    user.sh(f"{SHARE} {FROM_HOME} ./job", status=1, err="could not make sum.log")
+    assert user.read("sum.log") == "old\n"
+
+
 @LAYOUTS
 def test_links_lead_where_they_do_on_one_computer(user, layout):
     write(user.home / "mesh/points", "1 2 3\n")

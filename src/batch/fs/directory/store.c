@@ -110,18 +110,19 @@ static int look_up(const struct work *work)
 }
 
 /* The mount's kernel has missed the name, but another host may have made it since. If that is no
- * plain file, ESTALE has the kernel look again. */
+ * plain file, ESTALE has the kernel look again. A program takes an ignored file for missing, and
+ * may have tried to remove it, so it must not continue the old contents. */
 static int open_existing(const struct work *work, int *fd)
 {
     const struct request *request = work->request;
     struct stat status;
-    const bool needs_contents = request->flags & FLAG_READS && !(request->flags & FLAG_TRUNCATES);
     if (fstatat(work->node->pin, request->name, &status, AT_SYMLINK_NOFOLLOW) < 0)
         return errno == ENOENT ? FAILURE_BUSY : errno;
+    const bool keeps_contents = status.st_size > 0 && !(request->flags & FLAG_TRUNCATES);
     const enum sight sight = scope_judge(&work->store->scope, &work->store->file, &status);
     if (sight == SIGHT_DENIED ||
         (sight == SIGHT_IGNORED &&
-         (needs_contents || request->flags & FLAG_EXCLUDES || !S_ISREG(status.st_mode))))
+         (keeps_contents || request->flags & FLAG_EXCLUDES || !S_ISREG(status.st_mode))))
         return FAILURE_HIDDEN;
     if (request->flags & FLAG_EXCLUDES)
         return EEXIST;
