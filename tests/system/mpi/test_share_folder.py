@@ -123,6 +123,15 @@ def test_files_of_per_host_stay_apart_and_come_back(user, layout):
     assert user.read("listing") == "shared\nseed\n" and user.read("out/b.own") == "1\n"
 
 
+def test_files_of_per_host_move_with_their_directory(user):
+    script(user, """turn 1 'mkdir -p tmp/a out; echo 1 >tmp/a/r.scr; mv tmp out/final &&
+                            cat out/final/a/r.scr'""")
+    user.sh(f"{SHARE} {FROM_HOME} --per-host '*.scr' ./job", "1\n", err="")
+    assert user.read("out/final/a/r.scr") == "1\n" and not (user.folder / "tmp").exists()
+    user.sh(f"rm -r out .turn*; {SHARE} {FROM_HOME} --per-host tmp/a/r.scr ./job", status=1,
+            err="along from tmp to final")
+
+
 def test_a_map_is_right_or_names_its_file(user):
     user.write("map.py", """
         import mmap, os, sys

@@ -25,7 +25,8 @@ enum verb {
     VERB_LINK,    /* other_node: the file */
     VERB_UNLINK,
     VERB_RMDIR,
-    VERB_RENAME, /* other_node, other_name, mode: the flags of renameat2(2) */
+    VERB_RENAME, /* other_node, other_name, mode: the flags of renameat2(2). It replies with the
+                    texts of OUTCOME_PER_HOST */
     /* On the node itself. */
     VERB_FORGET, /* size: so many of its look-ups */
     VERB_STATUS,

@@ -4,6 +4,7 @@
 #include "fs/directory/operations.h"
 
 #include "base/mem.h"
+#include "fs/common/holder.h"
 #include "fs/directory/contents.h"
 #include "run/protocol/shared_mount.h"
 #include "system/file.h"
@@ -119,6 +120,18 @@ static void on_rmdir(fuse_req_t fuse, fuse_ino_t parent, const char *name)
     submit(fuse, (struct request){.verb = VERB_RMDIR, .node = parent, .name = name}, nullptr);
 }
 
+static bool finish_rename(struct call *call, const struct reply *reply)
+{
+    const bool has_followed = store_follow_rename(&call->mount->own, &call->request, reply);
+    if (!has_followed)
+        holder_tell(FS_FAULT,
+                    "could not take the files of --per-host along from %s to %s; pass a pattern "
+                    "that matches them in both, and rename to a name that is free",
+                    call->request.name, call->request.other_name);
+    fuse_reply_err(call->fuse, has_followed ? 0 : EIO);
+    return true;
+}
+
 static void on_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
                       const char *new_name, unsigned flags)
 {
@@ -129,7 +142,7 @@ static void on_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
                             .other_node = new_parent,
                             .name = name,
                             .other_name = new_name},
-           nullptr);
+           finish_rename);
 }
 
 /* ---- status ---- */

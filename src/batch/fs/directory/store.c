@@ -5,11 +5,13 @@
 #include "base/hash.h"
 #include "base/names.h"
 #include "os/inventory.h"
+#include "run/options/per_host.h"
 #include "run/protocol/shared_mount.h"
 #include "system/descriptors.h"
 #include "system/served_file.h"
 
 #include <dirent.h>
+#include <linux/fs.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
@@ -185,6 +187,7 @@ static int rename_file(const struct work *work)
     scope_locate_entry(&store->other_directory, request->other_name, &store->file);
     if (judge_name(store, work->other, request->other_name, &store->file) == SIGHT_DENIED)
         return FAILURE_HIDDEN;
+    work->reply->text = store->directory.name;
     return failure_of(served_rename(work->node->pin, request->name, work->other->pin,
                                     request->other_name, request->mode));
 }
@@ -485,4 +488,51 @@ uint64_t store_find_directory(struct store *store, const char *name, bool may_ma
         return nodes_add(&store->nodes, pin, &status)->number;
     fd_close(&pin);
     return 0;
+}
+
+/* ---- renames of shared directories ---- */
+
+static bool has_directory(const struct store *store, const char *name)
+{
+    struct stat status;
+    return fstatat(store->nodes.root->pin, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+           S_ISDIR(status.st_mode);
+}
+
+/* Whether the patterns match all files at or below |name|. */
+static bool is_all_per_host(const struct store *store, const char *name)
+{
+    char below[PATH_BYTES], way[SERVED_WAY_BYTES];
+    if (per_host_matches(&store->scope.per_host, name))
+        return true;
+    if (!has_directory(store, name))
+        return false;
+    DIR *stream = opendir(
+        path_format(below, "%s/%s", served_way(store->nodes.root->pin, way), name));
+    if (!stream)
+        return false;
+    bool is_all = true;
+    for (const struct dirent *entry; is_all && (entry = readdir(stream));)
+        is_all = is_one_of(entry->d_name, NAMES(".", "..")) ||
+                 is_all_per_host(store, path_format(below, "%s/%s", name, entry->d_name));
+    closedir(stream);
+    return is_all;
+}
+
+bool store_follow_rename(struct store *store, const struct request *request,
+                         const struct reply *reply)
+{
+    char from[PATH_BYTES], to[PATH_BYTES];
+    const int root = store->nodes.root->pin;
+    path_format(from, "%s%s%s", reply->text, *reply->text ? "/" : "", request->name);
+    path_format(to, "%s%s%s", reply->other_text, *reply->other_text ? "/" : "",
+                request->other_name);
+    if (store->scope.per_host.length == 0 || request->node & PER_HOST_NODES)
+        return true;
+    if (request->mode & RENAME_EXCHANGE)
+        return !has_directory(store, from) && !has_directory(store, to);
+    if (!has_directory(store, from))
+        return true;
+    nodes_forget(&store->nodes, store_find_directory(store, reply->other_text, true), 1);
+    return served_rename(root, from, root, to, 0) == 0 && is_all_per_host(store, to);
 }

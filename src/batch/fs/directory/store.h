@@ -31,5 +31,9 @@ bool store_find_recall(struct store *store, struct reply *recall);
 /* Counts a look-up of the directory |name|, which it |may_make| with those above it. Returns its
  * node, or 0 with errno. */
 uint64_t store_find_directory(struct store *store, const char *name, bool may_make);
+/* Repeats in the agent's store a VERB_RENAME that the server has done. Returns false if files of
+ * --per-host are not where the program now expects them. */
+bool store_follow_rename(struct store *store, const struct request *request,
+                         const struct reply *reply);
 
 #endif
