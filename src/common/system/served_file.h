@@ -12,8 +12,9 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stddef.h>
+#include <stdint.h>
 
-enum { SERVED_WAY_BYTES = 32 };
+enum { SERVED_WAY_BYTES = 32, SERVED_RENAME_EXCHANGE = 1 << 1 };
 
 /* It follows no link at the end of |name|. */
 int served_pin(int directory, const char *name);
@@ -34,6 +35,12 @@ void served_end_lease(int fd);
 /* As F_SETLK and F_GETLK, but the lock belongs to |fd|, and not to the process. */
 int served_set_lock(int fd, struct flock *lock);
 int served_test_lock(int fd, struct flock *lock);
+
+/* Returns the number of the one mount on which a process has |inode| open, or 0. Unlike stat(),
+ * this and the next send no request to a file system. */
+uint64_t served_find_mount(pid_t pid, uint64_t inode);
+/* False if none of the processes that we may look at has a descriptor of that file. */
+bool served_may_be_open(uint64_t mount, uint64_t inode);
 
 /* Writes as if |fd| had O_APPEND. */
 ssize_t served_append(int fd, const void *bytes, size_t length);

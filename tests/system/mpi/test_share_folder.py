@@ -98,6 +98,35 @@ def test_locks_wait_and_can_be_interrupted(user, layout):
     user.sh(f"{SHARE} {layout} ./job; cat count", "1\n20\n", err="")
 
 
+def test_a_flock_ends_with_the_last_close(user):
+    user.write("turns.c", r"""
+        #include <fcntl.h>
+        #include <mpi.h>
+        #include <stdio.h>
+        #include <sys/file.h>
+        #include <unistd.h>
+        int main(int argc, char **argv) {
+            int rank;
+            MPI_Init(&argc, &argv);
+            MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+            for (int i = 0; i < 60; i++) {
+                int fd = open("lock", O_RDWR | O_CREAT, 0644), is_mine = i % 3 == rank;
+                if (is_mine && (flock(fd, LOCK_EX | LOCK_NB) < 0 || close(dup(fd)) < 0))
+                    puts("refused");
+                MPI_Barrier(MPI_COMM_WORLD);
+                if (!is_mine && flock(fd, LOCK_EX | LOCK_NB) == 0)
+                    puts("stolen");
+                MPI_Barrier(MPI_COMM_WORLD);
+                close(fd);
+                MPI_Barrier(MPI_COMM_WORLD);
+            }
+            return MPI_Finalize();
+        }
+    """)
+    user.sh(f"pvm mpicc turns.c -o turns && {SHARE} --host localhost,north,south ./turns", "",
+            err="")
+
+
 def test_a_reader_that_is_ahead_sees_a_later_write(user):
     (user.folder / "big").write_bytes(b"o" * 3000000)
     script(user, """

@@ -20,6 +20,8 @@ struct open_file {
     uint64_t next_offset, sequential_bytes;
     bool reads_ahead, has_end;
     bool is_mapped;
+    uint64_t inode, mount_id; /* of served_find_mount(); the latter is 0 without a flock() */
+    bool was_unlocked;        /* by what seemed its last close() */
 };
 
 struct open_file *contents_open(struct mount *mount, uint64_t handle, uint64_t node);

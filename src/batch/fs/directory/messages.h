@@ -47,7 +47,7 @@ enum verb {
     /* A lock has FLAG_READS, FLAG_WRITES, or neither for its end. A size of 0 has no limit. */
     VERB_LOCK,      /* owner, offset, size, FLAG_WAITS */
     VERB_TEST_LOCK, /* the same. It replies with the lock that is in the way */
-    VERB_FLOCK,     /* FLAG_WAITS */
+    VERB_FLOCK,     /* FLAG_WAITS. It replies with the status */
     VERB_UNLOCK_OWNER,
     VERB_RELEASE,
     VERBS,

@@ -9,6 +9,7 @@
 #include "run/protocol/shared_mount.h"
 #include "system/file.h"
 #include "system/fuse_device.h"
+#include "system/served_file.h"
 
 #include <errno.h>
 #include <string.h>
@@ -347,6 +348,11 @@ static bool finish_write(struct call *call, const struct reply *reply)
 static void on_write(fuse_req_t fuse, fuse_ino_t node, const char *bytes, size_t length,
                      off_t offset, struct fuse_file_info *file)
 {
+    const struct mount *mount = fuse_req_userdata(fuse);
+    const struct open_file *opened = map_get(&mount->files, file->fh);
+    if (opened && opened->was_unlocked)
+        holder_tell(FS_FAULT, "wrote a file whose flock() had ended, since no process seemed "
+                              "to have it open; run on one host");
     struct request request = on_handle(VERB_WRITE, node, file);
     request.flags = file->flags & O_APPEND && !(node & PER_HOST_NODES) ? FLAG_APPENDS : 0;
     request.offset = (uint64_t)offset;
@@ -431,20 +437,60 @@ static void on_setlk(fuse_req_t fuse, fuse_ino_t node, struct fuse_file_info *fi
     submit(fuse, request, nullptr);
 }
 
+/* The kernel reports the last close() only after that has returned, when another host may already
+ * want the lock. So the descriptors of all processes must tell whether this one is the last. A
+ * second search finds one that has moved during the first. Returns true if any lock is to end. */
+static bool end_last_flocks(struct mount *mount, uint64_t handle, pid_t closer)
+{
+    const struct open_file *closed = map_get(&mount->files, handle);
+    if (!closed || !closed->mount_id ||
+        served_find_mount(closer, closed->inode) == closed->mount_id)
+        return false;
+    for (int search = 0; search < 2; search++)
+        if (served_may_be_open(closed->mount_id, closed->inode))
+            return false;
+    const uint64_t mount_id = closed->mount_id;
+    MAP_EACH(struct open_file, file, &mount->files) {
+        if (file->node != closed->node || file->mount_id != mount_id || file->is_mapped)
+            continue;
+        file->mount_id = 0;
+        file->was_unlocked = true;
+        calls_tell(mount, &(struct request){.verb = VERB_FLOCK, .handle = file->handle});
+    }
+    return true;
+}
+
+/* If the caller's own descriptor cannot be found, the lock lasts until on_release(). */
+static bool finish_flock(struct call *call, const struct reply *reply)
+{
+    struct open_file *file = map_get(&call->mount->files, call->request.handle);
+    if (file) {
+        const bool is_locked = call->request.flags & (FLAG_READS | FLAG_WRITES);
+        const pid_t caller = fuse_req_ctx(call->fuse)->pid;
+        file->inode = reply->status.st_ino;
+        file->mount_id = is_locked ? served_find_mount(caller, file->inode) : 0;
+        file->was_unlocked = false;
+    }
+    fuse_reply_err(call->fuse, 0);
+    return true;
+}
+
 static void on_flock(fuse_req_t fuse, fuse_ino_t node, struct fuse_file_info *file, int operation)
 {
     struct request request = on_handle(VERB_FLOCK, node, file);
     request.flags = (operation & LOCK_SH ? FLAG_READS : 0) |
                     (operation & LOCK_EX ? FLAG_WRITES : 0) |
                     (operation & LOCK_NB ? 0 : FLAG_WAITS);
-    submit(fuse, request, nullptr);
+    submit(fuse, request, finish_flock);
 }
 
-/* Each close() ends the record locks of its process. */
+/* Each close() ends the record locks of its process. The reply to that also confirms the end of
+ * any flock(). */
 static void on_flush(fuse_req_t fuse, fuse_ino_t node, struct fuse_file_info *file)
 {
     struct mount *mount = fuse_req_userdata(fuse);
-    if (map_remove2(&mount->locks, node, file->lock_owner))
+    const bool ends_flocks = end_last_flocks(mount, file->fh, fuse_req_ctx(fuse)->pid);
+    if (map_remove2(&mount->locks, node, file->lock_owner) || ends_flocks)
         submit(fuse, on_handle(VERB_UNLOCK_OWNER, node, file), nullptr);
     else
         fuse_reply_err(fuse, 0);

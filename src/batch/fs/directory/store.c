@@ -11,7 +11,6 @@
 #include "system/served_file.h"
 
 #include <dirent.h>
-#include <linux/fs.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
@@ -409,6 +408,9 @@ static int serve_request(struct work *work)
         nodes_forget(&store->nodes, request->node, request->size);
         return 0;
     }
+    const struct handle *handle = map_get(&store->handles.open, request->handle);
+    if (request->verb == VERB_FLOCK && handle)
+        (void)reply_status(work, handle->fd);
     if (request->verb >= FIRST_HANDLE_VERB)
         return handles_serve(&store->handles, request, work->reply);
     work->node = nodes_get(&store->nodes, request->node);
@@ -529,7 +531,7 @@ bool store_follow_rename(struct store *store, const struct request *request,
                 request->other_name);
     if (store->scope.per_host.length == 0 || request->node & PER_HOST_NODES)
         return true;
-    if (request->mode & RENAME_EXCHANGE)
+    if (request->mode & SERVED_RENAME_EXCHANGE)
         return !has_directory(store, from) && !has_directory(store, to);
     if (!has_directory(store, from))
         return true;

@@ -4,8 +4,13 @@
 
 #include "base/str.h"
 
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+constexpr uint64_t SEVERAL_MOUNTS = UINT64_MAX;
 
 int served_pin(int directory, const char *name)
 {
@@ -53,6 +58,62 @@ int served_set_lock(int fd, struct flock *lock)
 int served_test_lock(int fd, struct flock *lock)
 {
     return fcntl(fd, F_OFD_GETLK, lock);
+}
+
+/* Returns the mount of the descriptor |fd| in the fdinfo |directory| if it has |inode|, or 0. */
+static uint64_t mount_of_descriptor(int directory, const char *fd, uint64_t inode)
+{
+    char text[256] = "";
+    const int info = openat(directory, fd, O_RDONLY | O_CLOEXEC);
+    if (info < 0)
+        return 0;
+    const ssize_t length = read(info, text, sizeof(text) - 1);
+    close(info);
+    const char *mount = strstr(text, "\nmnt_id:"), *number = strstr(text, "\nino:");
+    if (length <= 0 || !mount || !number ||
+        strtoull(number + strlen("\nino:"), nullptr, 10) != inode)
+        return 0;
+    return strtoull(mount + strlen("\nmnt_id:"), nullptr, 10);
+}
+
+/* Returns the mount on which a process has |inode| open, SEVERAL_MOUNTS, or 0. */
+static uint64_t search_descriptors(long pid, uint64_t inode)
+{
+    char path[SERVED_WAY_BYTES];
+    uint64_t found = 0;
+    str_format(path, sizeof(path), "/proc/%ld/fdinfo", pid);
+    DIR *fds = opendir(path);
+    if (!fds)
+        return 0;
+    const int directory = dirfd(fds);
+    for (const struct dirent *entry; directory >= 0 && (entry = readdir(fds));) {
+        const uint64_t mount = mount_of_descriptor(directory, entry->d_name, inode);
+        if (mount && mount != found)
+            found = found ? SEVERAL_MOUNTS : mount;
+    }
+    closedir(fds);
+    return found;
+}
+
+uint64_t served_find_mount(pid_t pid, uint64_t inode)
+{
+    const uint64_t mount = search_descriptors(pid, inode);
+    return mount == SEVERAL_MOUNTS ? 0 : mount;
+}
+
+bool served_may_be_open(uint64_t mount, uint64_t inode)
+{
+    DIR *processes = opendir("/proc");
+    bool is_open = false;
+    if (!processes)
+        return true;
+    for (const struct dirent *entry; !is_open && (entry = readdir(processes));) {
+        const long pid = strtol(entry->d_name, nullptr, 10);
+        const uint64_t found = pid > 0 ? search_descriptors(pid, inode) : 0;
+        is_open = found == mount || found == SEVERAL_MOUNTS;
+    }
+    closedir(processes);
+    return is_open;
 }
 
 ssize_t served_append(int fd, const void *bytes, size_t length)

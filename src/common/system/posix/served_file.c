@@ -55,6 +55,16 @@ int served_test_lock(int fd, struct flock *lock)
     return refuse();
 }
 
+uint64_t served_find_mount(pid_t pid, uint64_t inode)
+{
+    return 0;
+}
+
+bool served_may_be_open(uint64_t mount, uint64_t inode)
+{
+    return true;
+}
+
 ssize_t served_append(int fd, const void *bytes, size_t length)
 {
     return refuse();
