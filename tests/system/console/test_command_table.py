@@ -93,7 +93,8 @@ def test_the_help_of_run_has_the_usual_options_and_leads_to_all(idle):
 
 def test_the_help_of_run_has_each_option_that_a_message_names(idle):
     of_other_commands = {"--force", "--all", "--no-after", "--exclusive", "--parsable",
-                         "--backups", "--input", "--per-host", "--restart", "--checkpoint"}
+                         "--backups", "--input", "--per-host", "--restart", "--checkpoint",
+                         "--share-folder"}
     folders = "batch/run", "batch/runs", "ui/health", "ui/console/check"
     code = "".join(path.read_text() for folder in folders
                    for path in (SOURCE / "src" / folder).rglob("*.[ch]"))

@@ -40,7 +40,8 @@ install_data('include/pvm3.h', install_dir: 'include')
 custom_target('pvm3.mod', output: 'pvm3.mod', command: ['touch', '@OUTPUT@'], install: true,
               install_dir: 'include')
 """
-OPTIONS = "".join(f"option('{name}', type: 'feature')\n" for name in ("web", "fabric", "fortran"))
+OPTIONS = "".join(f"option('{name}', type: 'feature')\n"
+                  for name in ("web", "fabric", "fuse", "fortran"))
 COPIED = ["tools/compile.py", "tools/install.py", "tools/uninstall.py", "tools/setup.sh",
           "include/pvm3.h", "Makefile"]
 
@@ -121,7 +122,8 @@ def test_a_bad_prefix_is_refused(vm, prefix, staging, reason):
 
 
 def test_a_build_folder_from_its_first_installation_to_make_clean(vm):
-    said = install(vm, "staged", "-Dfabric=disabled", PREFIX="/opt/x", DESTDIR="~/staging")
+    said = install(vm, "staged", "-Dfabric=disabled", "-Dfuse=disabled", PREFIX="/opt/x",
+                   DESTDIR="~/staging")
     assert "configuring" in said and "compiling" in said and said.count("left out") == 1
     assert "left out: `pvm web`; install libmicrohttpd-dev" in said.splitlines()[-1]
     assert (vm.home / "staging/opt/x/include/pvm3.mod").exists()

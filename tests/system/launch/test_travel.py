@@ -353,7 +353,7 @@ def test_a_venv_does_not_travel_and_the_message_says_what_does(user):
     folder = user.new_folder()
     (user.view(None, folder) / "python").symlink_to(sys.executable)
     status, _, said = user.run_in(folder, "pvm -np 3 ./python -c pass")
-    assert status == 1 and said.count("pvm.spawn(") == 1
+    assert status == 1 and said.count("--ship") == 1
 
 
 def test_a_module_that_only_other_hosts_lack_gets_one_remedy(user):

@@ -48,6 +48,10 @@ static void explain_unstarted(const struct launch *launch, const struct launch_p
     if (error == PvmNoFile && launch->hosts.users_host && program_interpreter_folder(part->program))
         out_explain("a detached run does not use your software; install %s on each host",
                     program_last_name(part->program));
+    else if (error == PvmNoFile && program_interpreter_folder(part->program) &&
+             str_has_prefix(program_last_name(part->program), "python"))
+        out_explain("PVM does not copy Python as a program; activate its environment and pass "
+                    "--ship, or install it on each host");
     if (started == 0 && !strchr(part->program, '/') && access(part->program, F_OK) == 0)
         start_explain_unfit(part->program);
 }
