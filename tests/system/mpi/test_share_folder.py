@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """With --share-folder, all hosts work in one directory."""
+import contextlib
 import os
 import re
 import shlex
@@ -291,7 +292,8 @@ def begin_paused(user, hosts, options, then):
 def test_a_lost_server_or_agent_fails_the_run(user, hosts, victim):
     run = begin_paused(user, hosts, FROM_COPY, "echo $rank >>log; true")
     for pid in processes_of(user, victim):
-        os.kill(pid, signal.SIGKILL)
+        with contextlib.suppress(ProcessLookupError):  # an anchor ends with its agent
+            os.kill(pid, signal.SIGKILL)
     (hosts["south"].home / ".go").touch()
     assert user.end(run, status=None, err="on south").status != 0
     user.expect_nothing_left()

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Hosts that lack the user's software see hers through FUSE."""
+import contextlib
 import os
 import shlex
 import signal
@@ -307,7 +308,8 @@ def test_a_lost_server_or_agent_fails_the_run(vm, north, option, message):
     vm.write("job", '#!/bin/sh\neval "$PAUSE"; cat "$CONDA_PREFIX/share/k"; true\n')
     child = begin_until_ready(vm, north, f"{RANKS} ./job")
     for pid in processes_of(vm, option):
-        os.kill(pid, signal.SIGKILL)
+        with contextlib.suppress(ProcessLookupError):  # the anchor ends with its agent
+            os.kill(pid, signal.SIGKILL)
     resume(north)
     vm.end(child, status=1, err=message)
 
