@@ -122,10 +122,12 @@ static mode_t rights_of(int directory, const char *name, const struct stat *stat
 {
     enum { READ = S_IRUSR | S_IRGRP | S_IROTH, RUN = S_IXUSR | S_IXGRP | S_IXOTH };
     const mode_t mode = status->st_mode;
-    const bool may_read = (mode & READ) == READ || faccessat(directory, name, R_OK, 0) == 0;
-    const bool may_run = (mode & RUN) == RUN ||
-                         (mode & RUN && faccessat(directory, name, X_OK, 0) == 0);
-    return (mode & (S_IFMT | S_IWUSR)) | (may_read ? READ : 0) | (may_run ? RUN : 0);
+    mode_t rights = mode & (S_IFMT | S_IWUSR);
+    if ((mode & READ) == READ || faccessat(directory, name, R_OK, 0) == 0)
+        rights |= READ;
+    if ((mode & RUN) == RUN || (mode & RUN && faccessat(directory, name, X_OK, 0) == 0))
+        rights |= RUN;
+    return rights;
 }
 
 struct lister {

@@ -211,8 +211,12 @@ static void move_list(const char *name, const char *libraries)
     for (size_t length; list && *(list += strspn(list, ":")); list += length) {
         length = strcspn(list, ":");
         const char *rest = strstr(path_format(element, "%.*s", (int)length, list), mark);
-        text_addf(&moved, "%s%s%s", moved.length > 0 ? ":" : "", rest ? libraries : "",
-                  rest ? rest : element);
+        if (moved.length > 0)
+            text_add(&moved, ":", 1);
+        if (rest)
+            text_addf(&moved, "%s%s", libraries, rest);
+        else
+            text_addf(&moved, "%s", element);
     }
     if (moved.length > 0)
         need_memory(setenv(name, moved.text, 1) == 0);

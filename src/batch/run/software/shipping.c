@@ -157,7 +157,10 @@ bool shipping_move(const struct software_offer *offer, const char *copy, const c
     for (const char *at = text; *at;) {
         const bool may_begin = *copy && (at == text || strchr("=:", at[-1]));
         const size_t length = may_begin ? match_environment(offer, at) : 0;
-        text_add(moved, length > 0 ? copy : at, length > 0 ? strlen(copy) : 1);
+        if (length > 0)
+            text_add(moved, copy, strlen(copy));
+        else
+            text_add(moved, at, 1);
         at += MAX_OF(length, (size_t)1);
         is_moved |= length > 0;
     }

@@ -30,11 +30,12 @@ static _Atomic bool has_failed;
     const long length = view->call(SYS_readlinkat, (long)AT_FDCWD, "/proc/self/exe", program,
                                    sizeof(program) - 1);
     program[length > 0 ? length : 0] = '\0';
+    const char *base = is_relative ? directory : "";
+    const char *slash = is_relative ? "/" : "";
     has_failed = true;
     notes_lack(view, OPEN_LACKS_LIBRARY,
-               (const char *const[]){is_relative ? directory : "", is_relative ? "/" : "",
-                                     last.name, "\n", library_path_of(caller), "\n", program, "\n",
-                                     library_path, nullptr});
+               (const char *const[]){base, slash, last.name, "\n", library_path_of(caller), "\n",
+                                     program, "\n", library_path, nullptr});
 }
 
 void loads_settle(void)
