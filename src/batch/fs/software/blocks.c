@@ -148,7 +148,9 @@ static void count_block(void *context, const char *path, const char *name,
 static int compare_uses(const void *one, const void *other)
 {
     const struct stored *first = one, *second = other;
-    return (first->used_ns > second->used_ns) - (first->used_ns < second->used_ns);
+    if (first->used_ns == second->used_ns)
+        return 0;
+    return first->used_ns < second->used_ns ? -1 : 1;
 }
 
 void blocks_trim(struct blocks *blocks)
