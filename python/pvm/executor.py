@@ -437,7 +437,7 @@ class Executor(Submitter):
     read_only: files or folders in this folder that calls only read, so that a host has them only
         once. It implies copy_folder.
     per_host: patterns for the files, and names of the packages, in which hosts may differ.
-    software: "mine" or "host" decides whose Python and programs other hosts use; see pvm-files(7).
+    software: "mine" or "host" decides whose Python and programs other hosts use; see pvm-fs(1).
     env: variables for the workers on all hosts, as names or as a dict. Other computers get a secret
         such as AWS_SECRET_ACCESS_KEY only if it is named here.
     """

@@ -27,7 +27,8 @@ FAILED = [Accepted(RUN, "A job that fails is reported and logged.",
           Accepted(MAN, "The files of a failed or cancelled job get their names",
                    said=r"pvm run: failed jobs have replaced files of yours, .*")]
 # For a host with a cleaner.
-CLEANED = Accepted(MAN, "If another cleaner removes old files from it, the jobs of that host are "
+CLEANED = Accepted("reference/pvmd.8.md",
+                   "If another cleaner removes old files from it, the jobs of that host are "
                    "repeated in new copies", said="pvm run: north: (a cleaner has removed files .*|"
                    r"lost; \d jobs? (is|are) back in the queue .*)")
 
