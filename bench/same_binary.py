@@ -76,8 +76,9 @@ FEATURES: dict[str, tuple[str, float | None, float | None]] = {
     "reduce_scatter:8": ("reduce-scatter of 8 B", 0.9, 0.9),
     "allgather:8": ("allgather of 8 B", 0.9, 0.9),
     "beside:8": ("a message of 8 B while a long receive is posted", 0.9, 1.1),
-    # The first file starts the service thread, which stays, so rows of messages come before it.
+    # The first file starts the service thread, which stays.
     f"write:{16 * MIB}": ("MPI-IO, a collective write of 16 MiB", 1.1, None),
+    "ping:8": ("a message of 8 B after the first MPI-IO", 0.9, 1.1),
     "read:64": ("MPI-IO, a read of 64 B", 1.1, None),
     "write_pieces:1280000": ("MPI-IO, writing 20,000 interleaved pieces", 0.2, 0.2),
     "read_pieces:1280000": ("MPI-IO, reading them", 1.1, None),

@@ -62,7 +62,7 @@ static bool poll_yielding(int tid, bool is_beside, uint64_t end)
 
 bool busy_wait(const struct want *want)
 {
-    const int tid = want->tid;
+    const int tid = want_watched(want);
     const bool is_far = routes_is_far(tid), is_beside = routes_share_processor(tid);
     struct wait_plan plan = wait_plan(is_beside, want->has_yielded);
     /* The poll before a wait leaves out the sockets. Input found here does not rate the plan. */

@@ -10,6 +10,7 @@
 #include "libpvm/task.h"
 #include "libpvm/wait/budget.h"
 #include "libpvm/wait/wait.h"
+#include "wire/packet.h"
 
 #include <sched.h>
 
@@ -214,6 +215,7 @@ FLATTEN bool fast_packet(int tid, int context, struct pvmi_packet *packet)
     packet->tid = pair->tid;
     packet->tag = pair->desc.tag;
     packet->mark = pair->desc.wait_id;
+    packet->channel = context - PACKET_CONTEXT_FIRST;
     packet->length = pair->desc.length;
     packet->held = NULL;
     client_bypass_copy(routes.client, &pair->desc, packet->bytes, sizeof(packet->bytes));

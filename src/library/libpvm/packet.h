@@ -11,11 +11,14 @@
 #include <stdint.h>
 
 enum { PVMI_PACKET_SHORT_BYTES = 552 };
+/* Added to the channel of a receive, which then also takes the packets of the next channel. */
+enum { PVMI_PACKET_OR_NEXT = 0x100 };
 
 struct pvmi_packet {
     int tid;
     int tag;
     uint32_t mark;
+    int channel;
     size_t length;
     void *held; /* the body, unless it is in |bytes| */
     _Alignas(8) uint8_t bytes[PVMI_PACKET_SHORT_BYTES];
@@ -28,6 +31,8 @@ struct pvmi_packet_wait {
     int rank, peer, tag;
     const char *call; /* a string constant, or NULL */
     bool is_idle;     /* the thread only offers a service, so `pvm why` does not show it */
+    bool is_brief;    /* any input ends the wait, and the caller then waits again */
+    bool watches_all; /* the spin looks at all senders, and not only at |tid| */
     /* The next packet of |memory_tid| with |memory_tag| may arrive in |memory|, unless NULL. */
     int memory_tid, memory_tag;
     void *memory;
@@ -46,7 +51,7 @@ int pvmi_packet_send(struct pvmi_packet_receiver to, int channel, int tag, uint3
 /* Adds to the traffic the |bytes| that have reached |to| without a packet. */
 void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes);
 /* Takes the next packet of |tid|, or with -1 of any task. With a NULL |wait| it only polls. Returns
- * 1, 0 if the poll found none or the helper was interrupted, or an error. */
+ * 1, 0 if the poll or a brief wait found none or the wait was interrupted, or an error. */
 int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
                         struct pvmi_packet *packet);
 /* Polls the shared memory of |tid| for a few microseconds. If its next packet has |tag| and |mark|
@@ -58,10 +63,15 @@ const void *pvmi_packet_piece(struct pvmi_packet *packet, size_t *length);
 /* Frees a held body. */
 void pvmi_packet_free(struct pvmi_packet *packet);
 
-/* Makes the calling thread the *helper*, which moves packets only while the program is outside of
- * MPI. It never spins or runs message handlers, and does not count as a thread of the program. */
-void pvmi_packet_become_helper(void);
-/* Ends the helper's present wait for a packet, or else its next one. */
+enum pvmi_packet_helper {
+    PVMI_PACKET_BACKGROUND, /* finishes the program's work while that is outside of MPI */
+    PVMI_PACKET_SERVER      /* answers other tasks; its idle waits are brief */
+};
+
+/* Makes the calling thread a *helper*, which never spins or runs message handlers, and does not
+ * count as a thread of the program. No helper may poll while a wait has |memory|. */
+void pvmi_packet_become_helper(enum pvmi_packet_helper kind);
+/* Ends the background helper's present wait for a packet, or else its next one. */
 void pvmi_packet_interrupt_helper(void);
 
 /* ---- trace windows (wire/trace_window.h) ---- */

@@ -350,7 +350,7 @@ int task_wait_for(const struct want *want, int64_t deadline_ns)
     const bool has_spun = routes_can_spin() && !wants_write && !lock_is_helper() && busy_wait(want);
     routes.posted = posted;
     if (has_spun)
-        return after_spin(want->tid);
+        return after_spin(want_watched(want));
     const int64_t sleep_ns = arm_routes();
     if (sleep_ns == 0) {
         const int status = task_pump();

@@ -14,7 +14,7 @@ static pthread_t thread;
 
 static void *run(void *unused)
 {
-    pvmi_packet_become_helper();
+    pvmi_packet_become_helper(PVMI_PACKET_BACKGROUND);
     for (bool has_paid = true; turns_await(has_paid);) {
         const uint64_t before = messages_granted_bytes();
         progress_in_background(turns_may_go_on);

@@ -15,6 +15,7 @@
 PVMI_REQUIRE_PROTOCOL;
 
 static bool is_crowded, spans_computers;
+static _Atomic bool has_several_peers;
 
 void port_open(void)
 {
@@ -33,6 +34,7 @@ void port_note_connected(const bool *is_connected)
     }
     is_crowded = neighbours > 1 && pvmi_group_expect(neighbours);
     spans_computers = neighbours < count;
+    has_several_peers = count > 2;
 }
 
 int port_tid(int process)
@@ -58,6 +60,11 @@ bool port_is_crowded(void)
 bool port_spans_computers(void)
 {
     return spans_computers;
+}
+
+bool port_has_several_peers(void)
+{
+    return has_several_peers;
 }
 
 static COLD _Noreturn void fail(int error)

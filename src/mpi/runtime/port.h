@@ -11,7 +11,12 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-enum port_channel { PORT_MESSAGES, PORT_SERVICE, PORT_FILE_REPLIES };
+enum port_channel {
+    PORT_MESSAGES,
+    PORT_SERVICE,
+    PORT_FILE_REPLIES,
+    PORT_MESSAGES_OR_SERVICE = PORT_MESSAGES | PVMI_PACKET_OR_NEXT /* only for port_take() */
+};
 enum { PORT_ANY = -1, PORT_HEAD_BYTES_MAX = 128, PORT_BODY_BYTES_MAX = 16 << 20 };
 /* The tag of the only packet that a stranger may send. Its |process| is then PROCESS_UNKNOWN. */
 enum { PORT_GREETING = 15 };
@@ -28,6 +33,7 @@ bool port_is_far(int process); /* on another computer */
 /* True if the ranks on this computer outnumber its processors. */
 bool port_is_crowded(void);
 bool port_spans_computers(void);
+bool port_has_several_peers(void);
 
 /* Sends a packet without waiting for the receiver. |tag| is not negative. A process may send to
  * itself, unless it runs without a daemon. */
@@ -48,8 +54,8 @@ struct packet {
 };
 
 /* Takes the next packet of |process|, which may be PORT_ANY. With a NULL |wait| it only polls, and
- * returns false if there is none. So does a wait of the background thread that is interrupted. The
- * caller reads the packet to its end, or calls port_drop(). */
+ * returns false if there is none. So does a wait that is brief or interrupted. The caller
+ * reads the packet to its end, or calls port_drop(). */
 bool port_take(int process, enum port_channel channel, const struct pvmi_packet_wait *wait,
                struct packet *packet);
 /* As pvmi_packet_take(). */

@@ -4,7 +4,9 @@
 
 #include "base/hints.h"
 #include "runtime/comm.h"
+#include "runtime/duty.h"
 #include "runtime/library.h"
+#include "runtime/service.h"
 #include "runtime/world.h"
 
 #include <sched.h>
@@ -48,6 +50,13 @@ static void handle(struct packet *packet)
     follow_up();
 }
 
+/* As port_take(), for the program's threads. */
+static bool take_message(const struct pvmi_packet_wait *wait, struct packet *packet)
+{
+    return duty_exists() ? service_take_message(wait, packet)
+                         : port_take(PORT_ANY, PORT_MESSAGES, wait, packet);
+}
+
 void progress_in_background(bool (*may_go_on)(void))
 {
     const struct pvmi_packet_wait idle = {.tid = -1, .tag = -1, .is_idle = true};
@@ -81,7 +90,7 @@ static NOINLINE void wait_among_threads(const struct pvmi_packet_wait *wait)
     struct packet packet;
     is_listening = true;
     const struct library_pause pause = library_pause();
-    port_take(PORT_ANY, PORT_MESSAGES, wait, &packet);
+    take_message(wait, &packet);
     library_resume(pause);
     is_listening = is_woken = false;
     handle(&packet);
@@ -114,7 +123,7 @@ static NOINLINE void wait_for_packet(const struct envelope *awaited, size_t copi
         world_fail("the program has only one rank, so this call would wait for ever. Start more "
                    "ranks with `pvm mpirun -n N`.");
     struct packet packet;
-    port_take(PORT_ANY, PORT_MESSAGES, &wait, &packet);
+    take_message(&wait, &packet);
     handle(&packet);
 }
 
@@ -151,7 +160,7 @@ NOINLINE void progress_poll(void)
     struct packet packet;
     if (!list_is_empty(&chores))
         follow_up();
-    while (!is_listening && !world.is_alone && port_take(PORT_ANY, PORT_MESSAGES, NULL, &packet))
+    while (!is_listening && !world.is_alone && take_message(nullptr, &packet))
         handle(&packet);
 }
 

@@ -26,8 +26,8 @@ static int receive_recorded(int tid, int channel, const struct pvmi_packet_wait 
                             struct pvmi_packet *packet)
 {
     const int status = pvmi_packet_receive(tid, channel, wait, packet);
-    if (status > 0 && is_recorded(channel, packet->tag))
-        pvmi_packet_record_arrival(packet->tid, channel);
+    if (status > 0 && is_recorded(packet->channel, packet->tag))
+        pvmi_packet_record_arrival(packet->tid, packet->channel);
     return status;
 }
 

@@ -95,6 +95,11 @@ def test_only_a_window_with_far_parts_has_a_thread(vm):
     vm.sh("pvm mpirun --oversubscribe -n 2 ./windows unpaid")
 
 
+def test_a_rank_that_waits_does_not_wake_its_service_thread(vm):
+    build(vm)
+    vm.sh(f"pvm mpirun {HOSTS['two hosts']} -n 2 ./windows undisturbed")
+
+
 def test_an_idle_service_thread_does_not_make_its_rank_seem_to_wait(vm):
     build(vm)
     vm.start()

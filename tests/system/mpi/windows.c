@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The promises of windows that drawn_windows.c does not test. Each argument names a case. */
+#undef _GNU_SOURCE
+#define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier) */
 #include "expect.h"
 
 #include <dirent.h>
@@ -7,6 +9,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #define WORLD MPI_COMM_WORLD
@@ -171,6 +174,63 @@ static void unpaid(void)
     MPI_Win_free(&win);
     while (thread_count() > 1)
         sched_yield();
+}
+
+/* Counts the times that the other threads have gone to sleep. */
+static long other_sleeps(void)
+{
+    struct rusage all, own;
+    getrusage(RUSAGE_THREAD, &own);
+    getrusage(RUSAGE_SELF, &all);
+    return all.ru_nvcsw - own.ru_nvcsw;
+}
+
+static void sum_ranks(void)
+{
+    int sum;
+    MPI_Allreduce(&rank, &sum, 1, MPI_INT, MPI_SUM, WORLD);
+}
+
+static void add_to_next(void)
+{
+    MPI_Accumulate(&one, 1, MPI_LONG, (rank + 1) % ranks, 0, 1, MPI_LONG, MPI_SUM, win);
+    MPI_Win_flush((rank + 1) % ranks, win);
+}
+
+/* The thread rightly takes over from a rank that others keep off its processor. So this repeats
+ * until one series of steps has been calm in all ranks. */
+static long await_calm(void (*step)(void))
+{
+    enum { STEPS = 20 };
+    long steps = 0;
+    for (int is_calm = 0; !is_calm; steps += STEPS) {
+        const long before = other_sleeps();
+        for (int i = 0; i < STEPS; i++)
+            step();
+        is_calm = other_sleeps() - before < STEPS / 4;
+        MPI_Allreduce(MPI_IN_PLACE, &is_calm, 1, MPI_INT, MPI_MIN, WORLD);
+    }
+    return steps;
+}
+
+static void await_rest(void)
+{
+    for (long before = -1; other_sleeps() != before; usleep(20000))
+        before = other_sleeps();
+}
+
+/* Neither messages nor requests wake the thread of a rank that waits, and nothing wakes that of a
+ * rank that computes. */
+static void undisturbed(void)
+{
+    open_window(0, 1);
+    await_calm(sum_ranks);
+    MPI_Win_lock_all(0, win);
+    const long additions = await_calm(add_to_next);
+    MPI_Win_unlock_all(win);
+    EXPECT(cells[0] == additions);
+    await_rest();
+    MPI_Win_free(&win);
 }
 
 static void *add_ones(void *unused)
@@ -396,11 +456,12 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {
-        {"contend", contend},     {"passive", passive}, {"moving", moving},   {"pairs", pairs},
-        {"shared", shared},       {"unpaid", unpaid},   {"threads", threads}, {"errors", errors},
-        {"dynamic", dynamic},     {"books", books},     {"tested", tested},   {"fatal", fatal},
-        {"announced", announced}, {"working", working}, {"hints", hints},     {"astray", astray}};
+    } cases[] = {{"contend", contend},     {"passive", passive},        {"moving", moving},
+                 {"pairs", pairs},         {"shared", shared},          {"unpaid", unpaid},
+                 {"threads", threads},     {"errors", errors},          {"dynamic", dynamic},
+                 {"books", books},         {"tested", tested},          {"fatal", fatal},
+                 {"announced", announced}, {"working", working},        {"hints", hints},
+                 {"astray", astray},       {"undisturbed", undisturbed}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided, done = 0;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);

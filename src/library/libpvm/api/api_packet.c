@@ -56,11 +56,26 @@ void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes)
     lock_leave();
 }
 
+static int context_of(int channel)
+{
+    return PACKET_CONTEXT_FIRST + (channel & ~PVMI_PACKET_OR_NEXT);
+}
+
+/* Of two channels the older packet goes first, so that neither can starve the other. */
+static struct msg *find_queued(struct queue *queue, int tid, int channel)
+{
+    struct msg *msg = queue_find(queue, tid, -1, context_of(channel));
+    if (!(channel & PVMI_PACKET_OR_NEXT))
+        return msg;
+    struct msg *other = queue_find(queue, tid, -1, context_of(channel) + 1);
+    return other && (!msg || other->arrival < msg->arrival) ? other : msg;
+}
+
 /* Returns 1 if the queue had a packet, else 0 or an error. */
-static int take_queued(int tid, int context, struct pvmi_packet *packet)
+static int take_queued(int tid, int channel, struct pvmi_packet *packet)
 {
     struct client *client = task_client();
-    struct msg *msg = queue_find(&client->queue, tid, -1, context);
+    struct msg *msg = find_queued(&client->queue, tid, channel);
     if (!msg)
         return 0;
     if (msg->encoding != client->config.signature)
@@ -71,6 +86,7 @@ static int take_queued(int tid, int context, struct pvmi_packet *packet)
     packet->tid = msg->source;
     packet->tag = msg->tag;
     packet->mark = (uint32_t)msg->wait_id;
+    packet->channel = (int)msg->context - PACKET_CONTEXT_FIRST;
     packet->length = msg->length;
     packet->held = msg;
     if (msg->length <= sizeof(packet->bytes)) {
@@ -105,31 +121,31 @@ static bool may_have_input(void)
            routes_daemon_has_news() || routes_have_input(-1);
 }
 
-static FLATTEN int poll_once(int tid, int context, struct pvmi_packet *packet)
+static FLATTEN int poll_once(int tid, int channel, struct pvmi_packet *packet)
 {
-    int status = take_queued(tid, context, packet);
+    int status = take_queued(tid, channel, packet);
     if (status == 0 && may_have_input() && (status = task_pump()) >= 0)
-        status = take_queued(tid, context, packet);
+        status = take_queued(tid, channel, packet);
     return status;
 }
 
-static bool take_interruption(void)
+static bool take_interruption(const struct pvmi_packet_wait *wait)
 {
-    if (!is_helper_interrupted || !lock_is_helper())
+    if (!is_helper_interrupted || !wait->is_idle || wait->is_brief)
         return false;
     is_helper_interrupted = false;
     return true;
 }
 
 /* Looks in the queue, in shared memory and on all routes, in this order, and then waits. */
-static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_packet_wait *wait,
+static NOINLINE int search_and_wait(int tid, int channel, const struct pvmi_packet_wait *wait,
                                     struct pvmi_packet *packet)
 {
-    int status = take_queued(tid, context, packet);
+    int status = take_queued(tid, channel, packet);
     if (status == 0 && (status = task_poll_next(wait->tid)) == 0)
-        status = take_queued(tid, context, packet);
+        status = take_queued(tid, channel, packet);
     if (status == 0 && (status = task_pump_before_wait()) >= 0)
-        status = take_queued(tid, context, packet);
+        status = take_queued(tid, channel, packet);
     if (status != 0)
         return status;
     routes.sent_bytes = MAX_OF(routes.sent_bytes, wait->copied_bytes);
@@ -138,52 +154,60 @@ static NOINLINE int search_and_wait(int tid, int context, const struct pvmi_pack
     const struct want want = {.tid = wait->tid,
                               .tag = wait->tag,
                               .is_idle = wait->is_idle,
+                              .watches_all = wait->watches_all,
                               .context = (int)packet_wait_encode(shown)};
-    while (status == 0 && !take_interruption() &&
-           (status = task_wait_for(&want, TASK_FOREVER)) >= 0)
-        status = take_queued(tid, context, packet);
-    want_end();
+    while (status == 0 && !take_interruption(wait) &&
+           (status = task_wait_for(&want, TASK_FOREVER)) >= 0) {
+        status = take_queued(tid, channel, packet);
+        if (wait->is_brief)
+            break;
+    }
     return status;
 }
 
 /* Routes fill the memory only with a message of the thread's context. */
-static NOINLINE int receive_posted(int tid, int context, const struct pvmi_packet_wait *wait,
+static NOINLINE int receive_posted(int tid, int channel, const struct pvmi_packet_wait *wait,
                                    struct pvmi_packet *packet)
 {
     const struct want posted = {.tid = wait->memory_tid,
                                 .tag = wait->memory_tag,
                                 .memory = wait->memory,
                                 .memory_bytes = wait->memory_bytes,
-                                .context = context};
-    const int former = task_set_context(context);
+                                .context = context_of(channel)};
+    const int former = task_set_context(posted.context);
     routes_post(lock_has_one_user() ? &posted : NULL);
-    const int status = search_and_wait(tid, context, wait, packet);
+    const int status = search_and_wait(tid, channel, wait, packet);
     routes_reclaim();
     task_set_context(former);
     return status;
 }
 
-static int receive_packet(int tid, int context, const struct pvmi_packet_wait *wait,
+static int receive_packet(int tid, int channel, const struct pvmi_packet_wait *wait,
                           struct pvmi_packet *packet)
 {
     if (!task_tid())
         return PvmSysErr;
     if (!wait)
-        return poll_once(tid, context, packet);
+        return poll_once(tid, channel, packet);
     if (wait->memory && routes_can_fill(wait->memory_bytes))
-        return receive_posted(tid, context, wait, packet);
+        return receive_posted(tid, channel, wait, packet);
+    const int context = context_of(channel);
     if ((tid == -1 || tid == wait->tid) &&
         (fast_packet(wait->tid, context, packet) ||
          (fast_yield(wait->tid) && fast_packet(wait->tid, context, packet))))
         return 1;
-    return search_and_wait(tid, context, wait, packet);
+    return search_and_wait(tid, channel, wait, packet);
 }
 
+/* A series of brief waits is one wait for `pvm why`. */
 int pvmi_packet_receive(int tid, int channel, const struct pvmi_packet_wait *wait,
                         struct pvmi_packet *packet)
 {
     lock_enter();
-    return api_unlock(receive_packet(tid, PACKET_CONTEXT_FIRST + channel, wait, packet));
+    const int status = receive_packet(tid, channel, wait, packet);
+    if (wait && status != 0)
+        want_end();
+    return api_unlock(status);
 }
 
 FLATTEN long pvmi_packet_take(int tid, int channel, int tag, uint32_t mark, void *memory,
@@ -212,10 +236,10 @@ void pvmi_packet_free(struct pvmi_packet *packet)
     lock_leave();
 }
 
-void pvmi_packet_become_helper(void)
+void pvmi_packet_become_helper(enum pvmi_packet_helper kind)
 {
     lock_enter();
-    lock_become_helper();
+    lock_become_helper(kind == PVMI_PACKET_SERVER);
     lock_leave();
 }
 

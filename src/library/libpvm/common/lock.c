@@ -47,10 +47,11 @@ static struct {
     uint64_t news;
     int kick[2]; /* read end, write end: the same one where there is eventfd; -1 = not there */
     bool is_kicked;
-    bool is_fork_held; /* by lock_fork_prepare() */
+    bool is_fork_held;     /* by lock_fork_prepare() */
     pthread_key_t leaving; /* its destructor runs when a thread ends */
     bool has_leaving;
-    bool has_helper;
+    unsigned helpers;
+    bool has_server;
 } lock = {.sleepers = {&lock.sleepers, &lock.sleepers}, .kick = {-1, -1}};
 
 static struct lock_thread main_thread = {.is_main = true, .id = MAIN_ID};
@@ -80,19 +81,28 @@ struct lock_thread *lock_thread(void)
     return this_thread ? this_thread : thread_register();
 }
 
-void lock_become_helper(void)
+void lock_become_helper(bool is_server)
 {
-    lock_thread()->is_helper = lock.has_helper = true;
+    struct lock_thread *me = lock_thread();
+    me->is_helper = true;
+    me->is_server = is_server;
+    lock.helpers++;
+    lock.has_server |= is_server;
 }
 
 bool lock_has_helper(void)
 {
-    return lock.has_helper;
+    return lock.helpers > 0;
+}
+
+bool lock_has_server(void)
+{
+    return lock.has_server;
 }
 
 bool lock_has_one_user(void)
 {
-    return LOCK_ALONE || (lock.has_helper && other_threads == 1);
+    return LOCK_ALONE || (lock.helpers > 0 && other_threads == lock.helpers);
 }
 
 /* Selects the calling thread in the client. A new thread starts in the main thread's context. */
@@ -240,7 +250,9 @@ static void thread_leave(void *argument)
         if (lock.client)
             client_thread_end(lock.client, &thread->client);
         retire_lists(thread);
-        lock.has_helper &= !thread->is_helper;
+        if (thread->is_helper)
+            lock.helpers--;
+        lock.has_server &= !thread->is_server;
         other_threads--;
         lock_leave();
     }
@@ -416,7 +428,8 @@ static void lock_forked(void)
     latch_init(&lock.latch);
     lock_inside.depth = 0;
     lock.client = NULL;
-    lock.has_helper = false;
+    lock.helpers = 0;
+    lock.has_server = false;
     other_threads = 0;
     lock.poller = NULL;
     lock.polling = lock.closers = 0;

@@ -129,6 +129,7 @@ struct lock_thread {
     bool is_known;
     bool is_main;
     bool is_helper;
+    bool is_server;              /* a helper that answers other tasks */
     unsigned polls;              /* in progress; more than one if a signal handler polls */
     unsigned taking;             /* the future depth while it takes the lock, else 0 */
     unsigned entries;            /* calls in progress that took the latch */
@@ -145,14 +146,15 @@ static inline bool lock_is_main(void)
 {
     return LOCK_ALONE || lock_thread()->is_main;
 }
-/* For the helper of libpvm/packet.h. These need the lock. */
-void lock_become_helper(void);
+/* For the helpers of libpvm/packet.h. These need the lock. */
+void lock_become_helper(bool is_server);
 bool lock_has_helper(void);
+bool lock_has_server(void);
 static inline bool lock_is_helper(void)
 {
     return !LOCK_ALONE && lock_has_helper() && lock_thread()->is_helper;
 }
-/* True if the process has one thread, or if only the main one and the helper have made calls. */
+/* True if the process has one thread, or if only the main one and helpers have made calls. */
 bool lock_has_one_user(void);
 /* Sets the client, or NULL, in which each lock_enter() selects the thread. Needs the lock. */
 void lock_set_client(struct client *client);

@@ -21,6 +21,7 @@ struct want {
     enum message_type request; /* the request whose answer is awaited, or 0 */
     bool is_other;             /* neither a message nor an answer */
     bool is_idle;              /* the thread only offers a service, so its task is not waiting */
+    bool watches_all;          /* the spin looks at all senders */
     bool has_yielded;          /* for as long as that pays, so the wait sleeps at once */
     bool is_slice;             /* it has a time limit, but fails if the sender has ended */
     uint8_t head_bytes;        /* of a raw part on direct TCP; |memory| is for the rest */
@@ -30,6 +31,12 @@ struct want {
     float waited_s;            /* above 0: a later slice of a wait without a time limit */
 };
 extern const struct want want_anything;
+
+/* The sender at which a spin looks; -1 = any. */
+static inline int want_watched(const struct want *want)
+{
+    return want->watches_all ? -1 : want->tid;
+}
 
 struct client;
 

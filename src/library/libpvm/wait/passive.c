@@ -24,10 +24,11 @@ void passive_ask(struct client *client, int source)
     want_flags.is_asked = true;
 }
 
-/* The helper only finishes what the program has begun. */
+/* A helper only finishes what the program has begun, unless it serves other tasks. */
 static bool has_one_thread(void)
 {
-    return LOCK_ALONE || (lock_has_helper() && !lock_is_helper() && self_thread_count() == 2);
+    return LOCK_ALONE || (lock_has_helper() && !lock_has_server() && !lock_is_helper() &&
+                          self_thread_count() == 2);
 }
 
 static bool is_passive(void)
