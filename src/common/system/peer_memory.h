@@ -8,6 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* Lets the descendants of |ancestor| reach this process under Yama's ptrace_scope 1. The system's
+ * other checks, such as that of the user, still apply. */
+void peer_memory_permit(int ancestor);
 /* Copies |bytes| from the address |from| of the process |pid|. Returns false if it could not copy
  * all of them. */
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes);

@@ -62,6 +62,8 @@ long pvmi_packet_take(int tid, int channel, int tag, uint32_t mark, void *memory
 const void *pvmi_packet_piece(struct pvmi_packet *packet, size_t *length);
 /* Frees a held body. */
 void pvmi_packet_free(struct pvmi_packet *packet);
+/* The process of the daemon or node agent that starts this host's tasks, or 0 if it is unknown. */
+int pvmi_packet_daemon_pid(void);
 
 enum pvmi_packet_helper {
     PVMI_PACKET_BACKGROUND, /* finishes the program's work while that is outside of MPI */

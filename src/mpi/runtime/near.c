@@ -2,6 +2,7 @@
 /* The proof is a random number of this process. */
 #include "runtime/near.h"
 
+#include "libpvm/packet.h"
 #include "system/peer_memory.h"
 #include "system/rand.h"
 
@@ -22,6 +23,10 @@ void near_open(void)
 
 struct near_place near_place_of(void *bytes)
 {
+    static bool is_permitted;
+    if (!is_permitted)
+        peer_memory_permit(pvmi_packet_daemon_pid());
+    is_permitted = true;
     struct near_place place = own;
     place.bytes = bytes;
     return place;

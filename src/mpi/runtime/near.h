@@ -19,6 +19,7 @@ struct near_place {
 enum near_trust { NEAR_UNTRIED, NEAR_PROVEN, NEAR_UNREACHABLE };
 
 void near_open(void);
+/* The first call lets the other tasks of this host's daemon reach this process. */
 struct near_place near_place_of(void *bytes);
 bool near_can_reach(const struct near_place *place, enum near_trust *trust);
 /* True if this process lets others write into it. */

@@ -52,6 +52,49 @@ WATCH_COPIES = """
     COPY(write)
 """
 
+# Imitates Yama's ptrace_scope 1 for the copies of WATCH_COPIES: a process may reach another if that
+# has named one of its ancestors. The link tracer.PID leads to the named one.
+YAMA = """
+    #define _GNU_SOURCE
+    #include <errno.h>
+    #include <linux/prctl.h>
+    #include <stdio.h>
+    #include <stdlib.h>
+    #include <sys/syscall.h>
+    #include <unistd.h>
+    int prctl(int option, long a, long b, long c, long d)
+    {
+        char link[64], tracer[64], name[64] = "";
+        if (option == PR_GET_NO_NEW_PRIVS || option == PR_GET_SECCOMP)
+            return getenv("IS_WATCHED") != NULL;
+        const int status = syscall(SYS_prctl, option, a, b, c, d);
+        if (option != PR_SET_PTRACER)
+            return status;
+        sprintf(tracer, "/proc/%ld/comm", a);
+        fscanf(fopen(tracer, "r"), "%s", name);
+        printf("permits %s\\n", name);
+        sprintf(link, "tracer.%d", getpid());
+        sprintf(tracer, "%ld", a);
+        return symlink(tracer, link);
+    }
+    long checked_syscall(long call, int pid, void *here, long count, void *there, long others)
+    {
+        char path[64], tracer[64] = "";
+        int ancestor = getpid();
+        sprintf(path, "tracer.%d", pid);
+        readlink(path, tracer, sizeof(tracer));
+        while (ancestor > 0 && ancestor != atoi(tracer)) {
+            sprintf(path, "/proc/%d/stat", ancestor);
+            FILE *file = fopen(path, "r");
+            if (fscanf(file, "%*d (%*[^)]) %*c %d", &ancestor) != 1)
+                ancestor = 0;
+            fclose(file);
+        }
+        errno = EPERM;
+        return ancestor > 0 ? syscall(call, pid, here, count, there, others, 0L) : -1;
+    }
+"""
+
 # Runs a whole program, whose main() has another name, on a thread with little stack.
 SMALL_STACK = """
     #include <limits.h>
@@ -77,7 +120,7 @@ SMALL_STACK = """
 
 def is_copying_forbidden():
     scope = pathlib.Path("/proc/sys/kernel/yama/ptrace_scope")
-    return scope.exists() and int(scope.read_text()) > 0
+    return scope.exists() and int(scope.read_text()) > 1
 
 
 def build(vm, name):
@@ -145,6 +188,21 @@ def test_both_ranks_copy_a_long_message_and_either_copy_may_fail(vm):
     assert copies("read") == (0, 4)
     assert copies("read,write") == (0, 0)
     assert copies("none", library="vgpreload") == (4, 0)
+
+
+def test_under_yama_ranks_permit_the_tasks_of_their_daemon_to_copy(vm):
+    if is_copying_forbidden():
+        pytest.skip("it needs a system that lets processes read each other")
+    build(vm, "promises")
+    vm.write("yama.c", YAMA)
+    vm.write("watch.c", WATCH_COPIES)
+    vm.sh("cc -c -fPIC -Dsyscall=checked_syscall watch.c && cc -shared -fPIC yama.c watch.o")
+    start = "pvm mpirun --oversubscribe -x LD_PRELOAD=$PWD/a.out -x REFUSED=none"
+    # A script stands between the daemon and each rank.
+    program = "-n 2 sh -c './promises helped; exit $?'"
+    lines = vm.sh(f"{start} {program}").out.splitlines()
+    assert set(lines) - {"write"} == {"permits pvmd", "read"}
+    vm.sh(f"{start} -x IS_WATCHED=1 {program}", out="")
 
 
 def test_short_blocks_of_a_root_travel_by_host(vm):

@@ -5,8 +5,19 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
+
+/* A process has only one such permission. One that system/linux/open_watcher.h may be watching has
+ * given it to the watcher, which needs it more. */
+void peer_memory_permit(int ancestor)
+{
+    const bool may_be_watched = prctl(PR_GET_NO_NEW_PRIVS, 0L, 0L, 0L, 0L) == 1 &&
+                                prctl(PR_GET_SECCOMP, 0L, 0L, 0L, 0L) > 0;
+    if (ancestor > 1 && !may_be_watched)
+        prctl(PR_SET_PTRACER, (unsigned long)ancestor, 0L, 0L, 0L);
+}
 
 static bool copy(typeof(process_vm_readv) *call, int pid, const char *here, const char *there,
                  size_t bytes)

@@ -4,6 +4,10 @@
 
 #include <errno.h>
 
+void peer_memory_permit(int ancestor)
+{
+}
+
 bool peer_memory_read(int pid, const void *from, void *to, size_t bytes)
 {
     return false;

@@ -6,9 +6,11 @@
 #include "client/match.h"
 #include "libpvm/api/api.h"
 #include "libpvm/approach.h"
+#include "libpvm/common/conn.h"
 #include "libpvm/fast_path.h"
 #include "libpvm/route.h"
 #include "libpvm/trace/trace.h"
+#include "system/peer.h"
 #include "wire/packet.h"
 
 #include "pvm3.h"
@@ -234,6 +236,15 @@ void pvmi_packet_free(struct pvmi_packet *packet)
     msg_destroy(packet->held);
     packet->held = NULL;
     lock_leave();
+}
+
+int pvmi_packet_daemon_pid(void)
+{
+    uint32_t pid, uid;
+    lock_enter();
+    const bool is_known = peer_credentials(conn_descriptor(), &pid, &uid);
+    lock_leave();
+    return is_known && pid != PEER_PID_FOREIGN ? (int)pid : 0;
 }
 
 void pvmi_packet_become_helper(enum pvmi_packet_helper kind)
