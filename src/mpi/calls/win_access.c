@@ -40,12 +40,17 @@ static int check_target(const struct target *target, const struct win *win)
     return target->rank == MPI_PROC_NULL ? MPI_SUCCESS : check_rank(target->rank, win_size(win));
 }
 
+static NOINLINE void await_post(struct part *part)
+{
+    progress_finish(&part->post);
+}
+
 /* Waits until the target has exposed its part, if that is necessary. */
 static int enter_epoch(struct win *win, int rank)
 {
     struct part *part = &win->parts[rank];
     if (part->is_started) {
-        progress_finish(&part->post);
+        await_post(part);
         return MPI_SUCCESS;
     }
     if (part->hold == HOLD_NONE && !win->is_fenced)
@@ -124,9 +129,9 @@ int api_rput(const void *items, MPI_Count count, struct datatype *type, int rank
     return carry_out(&access, &target, win, request);
 }
 
-int api_put(const void *items, MPI_Count count, struct datatype *type, int rank,
-            MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
-            struct win *win)
+FLATTEN int api_put(const void *items, MPI_Count count, struct datatype *type, int rank,
+                    MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
+                    struct win *win)
 {
     return api_rput(items, count, type, rank, displacement, target_count, target_type, win,
                     nullptr);
@@ -150,8 +155,9 @@ int api_rget(void *items, MPI_Count count, struct datatype *type, int rank, MPI_
     return carry_out(&access, &target, win, request);
 }
 
-int api_get(void *items, MPI_Count count, struct datatype *type, int rank, MPI_Aint displacement,
-            MPI_Count target_count, struct datatype *target_type, struct win *win)
+FLATTEN int api_get(void *items, MPI_Count count, struct datatype *type, int rank,
+                    MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
+                    struct win *win)
 {
     return api_rget(items, count, type, rank, displacement, target_count, target_type, win,
                     nullptr);
@@ -215,9 +221,9 @@ int api_raccumulate(const void *items, MPI_Count count, struct datatype *type, i
     return carry_out(&access, &target, win, request);
 }
 
-int api_accumulate(const void *items, MPI_Count count, struct datatype *type, int rank,
-                   MPI_Aint displacement, MPI_Count target_count, struct datatype *target_type,
-                   struct op *op, struct win *win)
+FLATTEN int api_accumulate(const void *items, MPI_Count count, struct datatype *type, int rank,
+                           MPI_Aint displacement, MPI_Count target_count,
+                           struct datatype *target_type, struct op *op, struct win *win)
 {
     return api_raccumulate(items, count, type, rank, displacement, target_count, target_type, op,
                            win, nullptr);
@@ -249,8 +255,8 @@ int api_get_accumulate(const void *items, MPI_Count count, struct datatype *type
                                displacement, target_count, target_type, op, win, nullptr);
 }
 
-int api_fetch_and_op(const void *item, void *result, struct datatype *type, int rank,
-                     MPI_Aint displacement, struct op *op, struct win *win)
+FLATTEN int api_fetch_and_op(const void *item, void *result, struct datatype *type, int rank,
+                             MPI_Aint displacement, struct op *op, struct win *win)
 {
     return api_get_accumulate(item, 1, type, result, 1, type, rank, displacement, 1, type, op, win);
 }
@@ -264,8 +270,9 @@ static bool is_swappable(const struct datatype *type)
     return type->family != FAMILY_NONE && type->size <= SWAPPED_BYTES_MAX;
 }
 
-int api_compare_and_swap(const void *item, const void *compared, void *result,
-                         struct datatype *type, int rank, MPI_Aint displacement, struct win *win)
+FLATTEN int api_compare_and_swap(const void *item, const void *compared, void *result,
+                                 struct datatype *type, int rank, MPI_Aint displacement,
+                                 struct win *win)
 {
     const struct target target = {rank, displacement, 1, type};
     char operands[2 * SWAPPED_BYTES_MAX];

@@ -55,14 +55,18 @@ static int take_miss(struct win *win)
 
 /* A program may poll near memory with these calls alone, which never wait. Its messages must still
  * move, and the rank that it waits for may need this processor. */
+static NOINLINE void make_way(void)
+{
+    progress_poll();
+    progress_relax();
+}
+
 static int end_call(struct win *win)
 {
     static unsigned calls;
     atomic_thread_fence(memory_order_seq_cst);
-    if (++calls % CALLS_PER_POLL == 0) {
-        progress_poll();
-        progress_relax();
-    }
+    if (++calls % CALLS_PER_POLL == 0)
+        make_way();
     return take_miss(win);
 }
 
@@ -276,7 +280,7 @@ int api_win_unlock_all(struct win *win)
     return end_call(win);
 }
 
-int api_win_flush(int rank, struct win *win)
+FLATTEN int api_win_flush(int rank, struct win *win)
 {
     if (rank == MPI_PROC_NULL)
         return MPI_SUCCESS;
@@ -293,7 +297,7 @@ int api_win_flush_all(struct win *win)
     return end_call(win);
 }
 
-int api_win_flush_local(int rank, struct win *win)
+FLATTEN int api_win_flush_local(int rank, struct win *win)
 {
     if (rank == MPI_PROC_NULL)
         return MPI_SUCCESS;

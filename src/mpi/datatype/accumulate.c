@@ -40,8 +40,8 @@ bool accumulate(const struct places *places, const struct op *op, struct datatyp
     if (op == &op_predefined[OP_REPLACE])
         places_unpack(places, in);
     else if (is_array(places, element))
-        op_apply(op, in, address_at(places->base, places->strips->at),
-                 places->bytes / element->size, element);
+        op_apply_to_array(op, in, address_at(places->base, places->strips->at),
+                          places->bytes / element->size, element);
     else
         return apply_to_copy(places, op, element, in);
     return true;

@@ -222,6 +222,12 @@ static bool apply_to_row(void *context, struct datatype *predefined, ptrdiff_t a
     return true;
 }
 
+void op_apply_to_array(const struct op *op, const void *in, void *inout, size_t count,
+                       const struct datatype *element)
+{
+    find_loop(op, element)(in, inout, count);
+}
+
 void op_apply(const struct op *op, const void *in, void *inout, size_t count, struct datatype *type)
 {
     if (!op->invoke) {

@@ -45,5 +45,8 @@ bool op_accepts(const struct op *op, const struct datatype *type);
 /* inout = in op inout, for |count| items in their layout in memory. */
 void op_apply(const struct op *op, const void *in, void *inout, size_t count,
               struct datatype *type);
+/* The same for a predefined |op| and a predefined |element|. */
+void op_apply_to_array(const struct op *op, const void *in, void *inout, size_t count,
+                       const struct datatype *element);
 
 #endif

@@ -3,8 +3,10 @@
  * target needs no datatype, and a regular access takes a few bytes to describe. */
 #include "window/origin.h"
 
+#include "base/bulk_copy.h"
 #include "base/check.h"
 #include "base/each.h"
+#include "base/hints.h"
 #include "base/mem.h"
 #include "datatype/strips.h"
 #include "runtime/progress.h"
@@ -17,6 +19,7 @@ enum {
     PIECE_BYTES = 256 * 1024,
     AHEAD_BYTES_MAX = 8 << 20, /* of the requests that a target has not served */
     REQUEST_WEIGHT_BYTES = 512,
+    FETCHED_BYTES_MAX = 64, /* of an accumulating call with results that is done in place */
     POLLS_BEFORE_NAP = 4096
 };
 
@@ -50,7 +53,7 @@ static struct awaited *expect_reply(struct part *part)
     return awaited;
 }
 
-static void ask(struct win *win, int rank, enum win_verb verb, bool is_exclusive)
+static NOINLINE void ask(struct win *win, int rank, enum win_verb verb, bool is_exclusive)
 {
     struct win_request request = {.verb = verb, .wants_reply = true, .is_exclusive = is_exclusive};
     expect_reply(&win->parts[rank]);
@@ -103,16 +106,26 @@ int origin_open(struct win *win)
 
 void origin_begin_flush(struct win *win, int rank)
 {
-    if (win->parts[rank].is_unconfirmed)
+    struct part *part = &win->parts[rank];
+    if (part->unflushed > 0)
+        part->flushes_each = part->unflushed == 1;
+    part->unflushed = 0;
+    if (part->is_unconfirmed)
         ask(win, rank, VERB_FLUSH, false);
 }
 
-void origin_await(struct win *win, int rank)
+static NOINLINE void await_replies(struct win *win, int rank)
 {
     const struct part *part = &win->parts[rank];
     const struct envelope reply = {CONTEXT_COLLECTIVE, win->comm->group->members[rank], MATCH_ANY};
     for (const uint64_t last = part->asked; part->answered < last;)
         progress_wait(&reply);
+}
+
+void origin_await(struct win *win, int rank)
+{
+    if (win->parts[rank].answered < win->parts[rank].asked)
+        await_replies(win, rank);
 }
 
 void origin_flush_all(struct win *win)
@@ -220,7 +233,8 @@ static void access_near(struct win *win, const struct access *access, struct pie
         datatype_unpack(access->result_type, access->results, piece.offset, room, piece.bytes);
 }
 
-/* Returns the reply that is to come, or NULL. */
+/* Returns the reply that will have the results, or NULL. If the last flush has followed a single
+ * request, the first after it asks to be confirmed, which spares the next flush its packet. */
 static struct awaited *access_far(struct win *win, const struct access *access, struct piece piece)
 {
     struct part *part = &win->parts[access->rank];
@@ -233,9 +247,14 @@ static struct awaited *access_far(struct win *win, const struct access *access, 
     if (piece.operand_bytes > 0)
         datatype_pack(access->operand_type, access->operands, piece.offset, outgoing.bytes + length,
                       piece.operand_bytes);
+    const bool wants_confirmation = !access->result_type && part->flushes_each && !part->unflushed;
+    outgoing_request()->wants_confirmation = wants_confirmation;
     send_request(win, access->rank, outgoing_request(), length + piece.operand_bytes);
+    part->unflushed++;
     part->ahead_bytes += REQUEST_WEIGHT_BYTES + length + piece.bytes;
     part->is_unconfirmed = true;
+    if (wants_confirmation)
+        expect_reply(part);
     if (!access->result_type)
         return nullptr;
     struct awaited *awaited = expect_reply(part);
@@ -246,17 +265,96 @@ static struct awaited *access_far(struct win *win, const struct access *access, 
     return awaited;
 }
 
+/* Returns as access_far() for the last piece. A copy of |access| lets the callers keep theirs in
+ * registers. */
+static NOINLINE struct awaited *access_in_pieces(struct win *win, struct access access)
+{
+    struct awaited *last = nullptr;
+    for (size_t offset = 0; offset < access.bytes;) {
+        const struct piece piece = next_piece(&access, offset);
+        if (win->parts[access.rank].control)
+            access_near(win, &access, piece);
+        else
+            last = access_far(win, &access, piece);
+        offset += piece.bytes;
+    }
+    return last;
+}
+
+/* ---- accesses in place: contiguous items on a near part need no request ---- */
+
+static bool is_dense_or_absent(const struct datatype *type)
+{
+    return !type || type->is_dense;
+}
+
+static bool can_access_in_place(const struct win *win, const struct access *access)
+{
+    if (access->bytes == 0 || !win->parts[access->rank].control ||
+        win->flavor == MPI_WIN_FLAVOR_DYNAMIC || !access->target_type->is_dense ||
+        !is_dense_or_absent(access->operand_type) || !is_dense_or_absent(access->result_type))
+        return false;
+    if (access->verb == VERB_PUT || access->verb == VERB_GET)
+        return true;
+    return access->element->is_dense &&
+           (!access->result_type || access->bytes <= FETCHED_BYTES_MAX);
+}
+
+/* Most accesses have one number, and a copy of a known length needs no call. */
+static void copy_bytes(void *to, const void *from, size_t bytes)
+{
+    if (bytes == sizeof(uint64_t))
+        memmove(to, from, sizeof(uint64_t));
+    else
+        bulk_copy(to, from, bytes);
+}
+
+static void combine(const struct access *access, char *target)
+{
+    const char *operands = stream_of(access->operand_type, access->operands, 0);
+    if (access->verb == VERB_SWAP) {
+        if (memcmp(target, operands + access->bytes, access->bytes) == 0)
+            copy_bytes(target, operands, access->bytes);
+    } else if (access->op == &op_predefined[OP_REPLACE]) {
+        copy_bytes(target, operands, access->operand_bytes);
+    } else {
+        op_apply_to_array(access->op, operands, target,
+                          access->operand_bytes / access->element->size, access->element);
+    }
+}
+
+/* The results are stored last, since they may be the same variable as the operands. */
+static void update_in_place(struct control *control, const struct access *access, char *target)
+{
+    char former[FETCHED_BYTES_MAX];
+    pthread_mutex_lock(&control->atomics);
+    if (access->result_type)
+        copy_bytes(former, target, access->bytes);
+    if (access->operand_bytes > 0)
+        combine(access, target);
+    pthread_mutex_unlock(&control->atomics);
+    if (access->result_type)
+        copy_bytes(stream_of(access->result_type, access->results, 0), former, access->bytes);
+}
+
+static void access_in_place(const struct part *part, const struct access *access)
+{
+    char *target = stream_of(access->target_type, address_at(part->base, access->at), 0);
+    if (access->verb == VERB_PUT)
+        copy_bytes(target, stream_of(access->operand_type, access->operands, 0), access->bytes);
+    else if (access->verb == VERB_GET)
+        copy_bytes(stream_of(access->result_type, access->results, 0), target, access->bytes);
+    else
+        update_in_place(part->control, access, target);
+}
+
 void origin_access(struct win *win, const struct access *access, struct request *request)
 {
     struct awaited *last = nullptr;
-    for (size_t offset = 0; offset < access->bytes;) {
-        const struct piece piece = next_piece(access, offset);
-        if (win->parts[access->rank].control)
-            access_near(win, access, piece);
-        else
-            last = access_far(win, access, piece);
-        offset += piece.bytes;
-    }
+    if (can_access_in_place(win, access))
+        access_in_place(&win->parts[access->rank], access);
+    else
+        last = access_in_pieces(win, *access);
     if (last)
         last->request = request;
     else if (request)
@@ -296,6 +394,10 @@ void origin_begin_unlock(struct win *win, int rank)
     struct part *part = &win->parts[rank];
     const enum hold hold = part->hold;
     part->hold = HOLD_NONE;
+    if (hold != HOLD_UNCHECKED && part->unflushed > 0) { /* the unlock confirms them */
+        part->flushes_each = false;
+        part->unflushed = 0;
+    }
     atomic_thread_fence(memory_order_seq_cst);
     if (hold == HOLD_UNCHECKED)
         origin_begin_flush(win, rank);

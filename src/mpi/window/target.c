@@ -98,7 +98,7 @@ static void serve_access(const struct win *win, const struct win_request *reques
                                        request->wants_reply ? reply->end : nullptr);
     if (!is_done)
         send_reply(win, request->rank, &(struct win_reply){.reports_miss = true}, 0);
-    if (request->wants_reply)
+    if (request->wants_reply || request->wants_confirmation)
         send_reply(win, request->rank, reply, is_done ? result_bytes : 0);
 }
 

@@ -27,7 +27,9 @@ struct win_request {
     enum win_verb verb;
     enum op_index op;
     enum datatype_index element;
-    bool wants_reply, is_exclusive;
+    bool wants_reply;        /* with the former bytes, if it has strips */
+    bool wants_confirmation; /* an empty reply */
+    bool is_exclusive;
     size_t strip_count, bytes;
 };
 

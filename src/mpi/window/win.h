@@ -32,6 +32,8 @@ struct part {
     struct list awaited; /* the replies that are to come, in their order */
     uint64_t asked, answered;
     bool is_unconfirmed; /* no reply will show that the last request has been served */
+    bool flushes_each;   /* the last flush has followed a single request */
+    size_t unflushed;    /* the requests since then */
     size_t ahead_bytes;  /* the weight of the requests since the last wait for all */
 };
 

@@ -82,7 +82,7 @@ def test_generated_programs_agree_with_open_mpi(vm, ranks):
 def test_locks_progress_shared_memory_errors_and_threads(vm, where):
     build(vm)
     vm.sh(f"pvm mpirun {where} -n 4 ./windows contend passive moving shared errors dynamic tested")
-    vm.sh(f"pvm mpirun {where} -n 2 ./windows threads pairs")
+    vm.sh(f"pvm mpirun {where} -n 2 ./windows threads pairs flushed")
 
 
 def test_a_single_rank_needs_no_daemon(vm):

@@ -88,6 +88,30 @@ static void passive(void)
     }
 }
 
+/* A flush completes the accesses before it, also when their number changes. */
+static void flushed(void)
+{
+    const int next = (rank + 1) % ranks;
+    for (int is_allocated = 0; is_allocated < 2; is_allocated++) {
+        long sum = 0, same = 1;
+        open_window(is_allocated, 1);
+        MPI_Win_lock_all(0, win);
+        for (int round = 0; round < ROUNDS; round++) {
+            for (int left = round % 5 < 3 ? 1 : round % 3; left > 0; left--, sum++)
+                MPI_Accumulate(&one, 1, MPI_LONG, next, 0, 1, MPI_LONG, MPI_SUM, win);
+            MPI_Win_flush(next, win);
+            MPI_Barrier(WORLD);
+            EXPECT(*(volatile long *)cells == sum);
+            MPI_Barrier(WORLD);
+        }
+        MPI_Fetch_and_op(&same, &same, MPI_LONG, next, 0, MPI_SUM, win);
+        MPI_Win_unlock_all(win);
+        MPI_Barrier(WORLD);
+        EXPECT(same == sum && cells[0] == sum + 1);
+        MPI_Win_free(&win);
+    }
+}
+
 /* The holder of a lock waits for a message that needs the rank that waits for the lock. */
 static void moving(void)
 {
@@ -456,12 +480,12 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*run)(void);
-    } cases[] = {{"contend", contend},     {"passive", passive},        {"moving", moving},
-                 {"pairs", pairs},         {"shared", shared},          {"unpaid", unpaid},
-                 {"threads", threads},     {"errors", errors},          {"dynamic", dynamic},
-                 {"books", books},         {"tested", tested},          {"fatal", fatal},
-                 {"announced", announced}, {"working", working},        {"hints", hints},
-                 {"astray", astray},       {"undisturbed", undisturbed}};
+    } cases[] = {{"contend", contend},     {"passive", passive},         {"moving", moving},
+                 {"pairs", pairs},         {"shared", shared},           {"unpaid", unpaid},
+                 {"threads", threads},     {"errors", errors},           {"dynamic", dynamic},
+                 {"books", books},         {"tested", tested},           {"fatal", fatal},
+                 {"announced", announced}, {"working", working},         {"hints", hints},
+                 {"astray", astray},       {"undisturbed", undisturbed}, {"flushed", flushed}};
     const int has_threads = strcmp(argv[1], "threads") == 0;
     int provided, done = 0;
     MPI_Init_thread(&argc, &argv, has_threads ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE, &provided);
