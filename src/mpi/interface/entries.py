@@ -290,11 +290,13 @@ def tool_body(call: Call) -> list[str]:
     return [f"return {call.function}({', '.join(p.name for p in call.parameters)});"]
 
 
-def c_entry(call: Call) -> str:
+def c_entry(call: Call, is_hidden: bool = False) -> str:
     parameters = ", ".join(p.declaration(p.name) for p in call.parameters) or "void"
     head = f"int PMPI_{call.name}({parameters})"
     body = tool_body(call) if "tool" in call.properties else Entry(call).body() + ["return error;"]
-    return "\n".join([function(head, body), f"PROFILED({call.name});",
+    alias = (f'ALIAS(PMPIX_{call.name}, "MPIX_{call.name}");' if is_hidden else
+             f"PROFILED({call.name});")
+    return "\n".join([function(head, body), alias,
                       *extension_names(call, "PMPI_" + call.name, f"MPIX_{call.name}"), ""])
 
 
@@ -370,7 +372,8 @@ def c_entries() -> str:
 def rare_entries(abi: table.Abi) -> str:
     """The rest of C, which is less optimised."""
     return source([
-        *(c_entry(call) for call in table.calls() if call.in_c and not is_common(call)),
+        *(c_entry(call, abi is table.OPEN_MPI and call.name in table.HIDDEN_FROM_OPEN_MPI)
+          for call in table.calls() if call.in_c and not is_common(call)),
         *(bare_entry(symbol, f'entry_refuse("{symbol}", "{feature}", NULL)')
           for symbol, feature in table.listed_symbols(abi, "refused").items()),
         *(bare_entry(symbol, f"tool_fail(MPI_T_ERR_{error})")

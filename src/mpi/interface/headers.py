@@ -34,6 +34,11 @@ def handle_value(handle: table.Handle) -> str:
     return f"PVM_MPI_CAST(MPI_{handle.kind}, &{handle.symbol})"
 
 
+def redirections(abi: table.Abi) -> list[str]:
+    return [f"#define {prefix}_{name} {prefix}X_{name}" for name in table.HIDDEN_FROM_OPEN_MPI
+            for prefix in ("MPI", "PMPI") if abi is table.OPEN_MPI]
+
+
 def mpi_h(abi: table.Abi) -> str:
     is_mpich = abi is table.MPICH
     parts: dict[str, Iterable[str]] = {
@@ -49,7 +54,7 @@ def mpi_h(abi: table.Abi) -> str:
                     for handle in table.symbols(abi) if handle.name and handle.symbol != "-"),
         "HANDLES": (f"#define MPI_{handle.name} {handle_value(handle)}"
                     for handle in table.handles(abi) if handle.name),
-        "CALLS": (prototypes(call) for call in table.calls() if call.in_c),
+        "CALLS": [*redirections(abi), *(prototypes(call) for call in table.calls() if call.in_c)],
         "CONVERSIONS": (conversions(kind) for kind in table.KINDS),
     }
     text = (table.HERE / "mpi.h.in").read_text()

@@ -20,6 +20,10 @@ class Abi:
 
 OPEN_MPI = Abi("openmpi", "constants.txt", 1, 0)
 MPICH = Abi("mpich", "mpich_constants.txt", -1, 1)
+# mpi4py looks for each call of MPI 4 when it is loaded. It imitates this one if the library lacks
+# it, so finding it would change a result that works with Open MPI. The library for that interface
+# therefore has it with the prefix MPIX_, to which mpi.h leads.
+HIDDEN_FROM_OPEN_MPI = ("Type_contiguous_c",)
 
 
 @dataclasses.dataclass(frozen=True)

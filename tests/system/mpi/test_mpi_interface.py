@@ -48,6 +48,24 @@ def test_only_the_interface_is_exported(vm, ours):
         "pvm_mpi_refuse_fatally"]
 
 
+def test_only_the_header_leads_to_the_large_call_that_mpi4py_imitates(vm, ours):
+    assert "MPI_Type_contiguous_c" not in symbols_of(vm, ours / "libmpi.so.40")
+    vm.write("large.c", """
+        #include <mpi.h>
+        int main(void)
+        {
+            MPI_Datatype type;
+            MPI_Count size;
+            MPI_Init(0, 0);
+            MPI_Type_contiguous_c(5000000000, MPI_BYTE, &type);
+            PMPI_Type_contiguous_c(2, type, &type);
+            MPI_Type_size_c(type, &size);
+            return MPI_Finalize() || size != 10000000000;
+        }
+    """)
+    vm.sh(f"{ours}/bin/mpicc large.c && ./a.out", err="")
+
+
 def test_the_symbols_of_mpi_f08_exist(vm, ours, theirs):
     found = symbols_of(vm, ours / "libmpi.so.40", ours / "libmpi_usempif08.so.40")
     wanted = {name for name in symbols_of(vm, theirs / "libmpi_usempif08.so")
