@@ -4,6 +4,8 @@
 
 #include "datatype/derive.h"
 
+#include <stdio.h>
+
 __attribute__((constructor)) static void choose_bounds(void)
 {
     derive_follows_mpich = true;
@@ -107,3 +109,19 @@ static int query_gpu(int kind, int *is_supported)
     return MPI_SUCCESS;
 }
 C_NAMES(query_gpu, "MPIX_GPU_query_support");
+
+/* A tool registers before main(), and lets its program run alone if that fails. The usual builds of
+ * MPICH lack QMPI too, and also return an error. */
+static int refuse_qmpi(void)
+{
+    fputs("pvm: PVM does not support QMPI, so a tool that uses it stays off. Use a tool for the "
+          "PMPI_ names, or run this program with an MPICH that has QMPI\n",
+          stderr);
+    return MPI_ERR_UNSUPPORTED_OPERATION;
+}
+ALIAS(refuse_qmpi, "QMPI_Register_tool_name");
+ALIAS(refuse_qmpi, "QMPI_Register_tool_storage");
+ALIAS(refuse_qmpi, "QMPI_Register_function");
+ALIAS(refuse_qmpi, "QMPI_Get_function");
+ALIAS(refuse_qmpi, "QMPI_Get_tool_storage");
+ALIAS(refuse_qmpi, "QMPI_Get_calling_address");

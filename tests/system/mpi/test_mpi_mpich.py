@@ -38,7 +38,7 @@ def test_every_public_symbol_exists_with_its_size(vm, theirs):
     found = symbols_of(vm, ours / "libmpi.so.12", ours / "libmpifort.so.12")
     wanted = {name: size for name, size in
               symbols_of(vm, theirs / "libmpich.so", theirs / "libmpichfort.so").items()
-              if re.match(r"P?MPIX?_|p?mpir?_|mpi(priv|fcmb)[^a]|MPIR_(F08|Dup)|"
+              if re.match(r"[PQ]?MPIX?_|p?mpir?_|mpi(priv|fcmb)[^a]|MPIR_(F08|Dup)|"
                           r"__mpi_(f08|constants|sizeofs)", name)
               and not re.fullmatch(PRIVATE, name)}
     missing = {name for name in wanted if name not in found and not (
@@ -198,6 +198,19 @@ def test_the_library_denies_having_the_abi_of_mpi_5(vm):
     vm.write("ask.c", "int MPI_Abi_get_version(int *, int *);\n"
              "int main(void) { int a, b; return MPI_Abi_get_version(&a, &b) || a != -1; }")
     vm.sh(f"cc ask.c {ours}/libmpi.so.12 -Wl,-rpath,{ours} && ./a.out", err="")
+
+
+def test_a_program_with_a_tool_for_qmpi_runs_without_it_and_says_so(vm):
+    ours = library_of(vm.build)
+    vm.write("tool.c", """
+        int QMPI_Register_tool_name(const char *, void *), MPI_Init(void *, void *), MPI_Finalize();
+        int main(void)
+        {
+            return !QMPI_Register_tool_name("tool", 0) || MPI_Init(0, 0) || MPI_Finalize();
+        }
+    """)
+    vm.sh(f"cc tool.c {ours}/libmpi.so.12 -Wl,-rpath,{ours} && ./a.out",
+          err="PVM does not support QMPI")
 
 
 @pytest.mark.parametrize("call, feature", [
