@@ -181,6 +181,28 @@ static const struct {
     [DATATYPE_2DOUBLE_PRECISION] = LOCATION_ROW(doubles),
 };
 
+static const struct arithmetic *search_arithmetic(const struct datatype *type)
+{
+    for (size_t i = 0; i < sizeof(arithmetics) / sizeof(*arithmetics); i++) {
+        const struct arithmetic *row = &arithmetics[i];
+        if (row->family == type->family && row->numbers == type->numbers &&
+            row->number_bytes * (size_t)row->numbers == type->size)
+            return row;
+    }
+    return NULL;
+}
+
+/* The search would be a quarter of a short accumulating call, so each result is kept. */
+static const struct arithmetic *arithmetic_of(const struct datatype *type)
+{
+    static const struct arithmetic *_Atomic known[DATATYPES_PREDEFINED];
+    const ptrdiff_t index = type - datatype_predefined;
+    const struct arithmetic *row = known[index];
+    if (!row)
+        known[index] = row = search_arithmetic(type);
+    return row;
+}
+
 /* Returns NULL if the predefined |op| is not defined for the predefined |type|. */
 static loop_f find_loop(const struct op *op, const struct datatype *type)
 {
@@ -189,13 +211,8 @@ static loop_f find_loop(const struct op *op, const struct datatype *type)
         return locations[type - datatype_predefined].maxloc;
     if (index == OP_MINLOC)
         return locations[type - datatype_predefined].minloc;
-    for (size_t i = 0; i < sizeof(arithmetics) / sizeof(*arithmetics); i++) {
-        const struct arithmetic *row = &arithmetics[i];
-        if (row->family == type->family && row->numbers == type->numbers &&
-            row->number_bytes * (size_t)row->numbers == type->size)
-            return row->loops[index];
-    }
-    return NULL;
+    const struct arithmetic *row = arithmetic_of(type);
+    return row ? row->loops[index] : NULL;
 }
 
 void op_release(struct op *op)
