@@ -7,6 +7,7 @@ import dataclasses
 from typing import Any, Iterator, Optional, Sequence
 
 import folders
+import interfaces
 import kernels
 import long_messages
 import many_hosts
@@ -14,6 +15,7 @@ import mpi_counts
 import mpi_matching
 import recovery
 import same_binary
+import software
 from faults import FAULTS
 from goals import (EVERYONE, FLOOR, FLOOR_LIMIT, KIB, MIB, MPIS, OPEN_MPI, ORIGINAL, OURS, PVMS,
                    Base, Goal, Measure, Topic, size_name)
@@ -333,8 +335,9 @@ FLOORS = Topic("floors", "Floors", [
 ], ())
 
 TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS,
-          kernels.CORES, *same_binary.TOPICS, same_binary.OVERLAP, mpi_counts.TOPIC,
-          mpi_matching.TOPIC, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS, recovery.TOPIC, POOLS,
-          long_messages.TOPIC, folders.TOPIC, LOOPBACK, OLD, FLOORS)
+          kernels.CORES, *same_binary.TOPICS, same_binary.OVERLAP, interfaces.TOPIC,
+          mpi_counts.TOPIC, mpi_matching.TOPIC, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS,
+          recovery.TOPIC, POOLS, long_messages.TOPIC, folders.TOPIC, software.TOPIC, LOOPBACK, OLD,
+          FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

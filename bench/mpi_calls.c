@@ -5,11 +5,14 @@
  *
  * Each call runs for about MS milliseconds, and rank 0 prints its name and the microseconds of one
  * step in the median batch. Without a call the program only starts and ends. */
+#include <fcntl.h>
 #include <mpi.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 enum { BATCHES = 9, WARM_STEPS = 40, GRID_COLUMNS = 34, BURST = 64, PIECE_DOUBLES = 8 };
 enum { LONG_BYTES = 1 << 20 };
@@ -123,6 +126,21 @@ static void allgather(const struct work *work, long step)
                   MPI_COMM_WORLD);
 }
 
+static void open_and_close(const struct work *work, long step)
+{
+    (void)work;
+    (void)step;
+    close(open("/etc/passwd", O_RDONLY));
+}
+
+static void stat_missing(const struct work *work, long step)
+{
+    struct stat status;
+    (void)work;
+    (void)step;
+    stat("mpi_calls.missing", &status);
+}
+
 static void write_together(const struct work *work, long step)
 {
     (void)step;
@@ -214,6 +232,8 @@ static const struct call {
              {"maxloc", maxloc, NOTHING},
              {"reduce_scatter", reduce_scatter, NOTHING},
              {"allgather", allgather, NOTHING},
+             {"open", open_and_close, NOTHING},
+             {"stat", stat_missing, NOTHING},
              {"write", write_together, WHOLE_FILE},
              {"read", read_alone, WHOLE_FILE},
              {"write_pieces", write_together, INTERLEAVED_FILE},

@@ -77,6 +77,7 @@ POOLS = Topic("pools", "Python with two workers: futures, references and actors"
             tuple(MODULES), rounds=3),
 ), (
     *(Goal(title, "pool_host", metric, 1, PEERS, "s") for metric, title in TIMES.items()),
+    Goal("the put and its calls, beside Ray alone", "pool_host", "put", 0.8, ("Ray",), "s"),
     Goal("32 arrays of 32 MiB, added in a tree", "pool_host", "tree", 1, PEERS, "s"),
     Goal("the client's peak memory there", "pool_host", "memory", 1.5, ("Dask",), "MiB"),
     Goal("the tree on two other hosts", "pool_hosts", "tree", 1, PEERS, "s"),

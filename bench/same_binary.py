@@ -76,6 +76,9 @@ FEATURES: dict[str, tuple[str, float | None, float | None]] = {
     "reduce_scatter:8": ("reduce-scatter of 8 B", 0.9, 0.9),
     "allgather:8": ("allgather of 8 B", 0.9, 0.9),
     "beside:8": ("a message of 8 B while a long receive is posted", 0.9, 1.1),
+    # Between hosts the recorder watches rank 1.
+    "open:0": ("open and close of a file", None, 1.5),
+    "stat:0": ("stat of a missing file", None, 1.5),
     # The first file starts the service thread, which stays.
     f"write:{16 * MIB}": ("MPI-IO, a collective write of 16 MiB", 1.1, None),
     "ping:8": ("a message of 8 B after the first MPI-IO", 0.9, 1.1),

@@ -15,6 +15,7 @@ import pytest
 
 import folders
 import goals
+import interfaces
 import kernels
 import many_hosts
 import measures
@@ -25,6 +26,7 @@ import pools
 import profiles
 import pvmtest
 import same_binary
+import software
 import sshbed
 
 pytestmark = pytest.mark.seconds(10)
@@ -71,6 +73,9 @@ def expected():
             (measure.kind is not pools.play or not pools.absent("ours", pvmtest.Build().folder)) and
             (measure.kind is not same_binary.play or
              not same_binary.absent(pvmtest.Build(), measure)) and
+            (measure.kind is not interfaces.play or
+             not interfaces.absent(pvmtest.Build(), measure)) and
+            (measure.kind is not software.play or not software.absent(pvmtest.Build())) and
             (measure.kind is not mpi_counts.play or
              not mpi_counts.absent(pvmtest.Build(), measure)) and
             (measure.kind is not mpi_matching.play or not mpi_counts.lack(pvmtest.Build())) and
