@@ -22,7 +22,7 @@ static int print_version(char **words)
 
 static int print_help(char **words)
 {
-    puts("usage: " FS_PROGRAM " --version\nPVM starts this program itself; see pvm-files(7).");
+    puts("usage: " FS_PROGRAM " --version\nPVM starts this program itself; see pvm-fs(1).");
     return 0;
 }
 
@@ -47,6 +47,6 @@ int main(int argc, char **argv)
         if (argc == 2 + role->count && str_equal(argv[1], role->option))
             return role->main(argv + 2);
     }
-    fputs(FS_PROGRAM ": only PVM starts this program; see pvm-files(7)\n", stderr);
+    fputs(FS_PROGRAM ": only PVM starts this program; see pvm-fs(1)\n", stderr);
     return EXIT_TROUBLE;
 }

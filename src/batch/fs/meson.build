@@ -11,8 +11,8 @@ if fuse_dep.found()
     'directory/handles.c', 'directory/messages.c', 'directory/nodes.c', 'directory/operations.c',
     'directory/scope.c', 'directory/server.c', 'directory/store.c',
     'software/agent.c', 'software/blocks.c', 'software/choice.c', 'software/anchor.c',
-    'software/listings.c', 'software/messages.c', 'software/requests.c', 'software/server.c',
-    'software/settings.c', 'software/tree.c')
+    'software/listings.c', 'software/messages.c', 'software/own.c', 'software/requests.c',
+    'software/server.c', 'software/settings.c', 'software/tree.c')
   fs_lib = static_library('fs', fs_sources, dependencies: [run_dep, fuse_dep])
   fs_dep = declare_dependency(link_with: fs_lib, dependencies: [run_dep, fuse_dep])
   programs += executable('pvm-fs', 'main.c', dependencies: fs_dep, kwargs: task_options)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The user's *offer* of her software to hosts that lack it (pvm-files(7)), and the rule by which a
+ * The user's *offer* of her software to hosts that lack it (pvm-fs(1)), and the rule by which a
  * host takes it. Her computer makes the offer (run/software/offer.h), and pvm-fs mounts the
  * software on a host (src/batch/fs).
  *

@@ -137,9 +137,30 @@ def test_a_project_that_is_her_venv_keeps_its_ignored_files(vm, north):
 
 def test_her_software_leaves_the_data_of_the_host_in_view(vm, north):
     hide_tac(north)
-    north.as_root("mount -t tmpfs none /usr/local/share; mkdir /usr/local/share/pvm-db; "
-                  "printf '1\\n2\\n' >/usr/local/share/pvm-db/a")
-    vm.sh(f"{RUN} --once 'tac /usr/local/share/pvm-db/*'", "2\n1\n")
+    share = north.tmp.parent / "share"
+    for name in "pvm-db/a", "pvm-list":
+        write(share / name, "1\n2\n")
+    north.as_root(f"mount --bind {share} /usr/local/share; mount --bind {share} /usr/share")
+    for top in "/usr/local/share", "/usr/share":
+        vm.sh(f"{RUN} --once 'tac {top}/pvm-db/* {top}/pvm-l*; find {top}/pvm-db -type f; "
+              f"touch {top}/pvm-db/new'", f"2\n1\n2\n1\n{top}/pvm-db/a\n")
+        (share / "pvm-db/new").unlink()
+
+
+def test_the_programs_of_the_host_come_behind_hers(vm, north):
+    """One of them needs a library that only the host has."""
+    hide_tac(north)
+    site = north.tmp.parent
+    vm.write("k.c", 'char *k(void) { return "north"; }')
+    vm.write("m.c", "char *k(void); int puts(const char *); int main(void) { puts(k()); }")
+    vm.sh(f"mkdir {site}/bin {site}/lib && "
+          f"cc -shared -fPIC k.c -o {site}/lib/libsite.so.1 -Wl,-soname,libsite.so.1 && "
+          f"cc m.c -o {site}/bin/nl {site}/lib/libsite.so.1 -Wl,-rpath,/usr/local/lib && "
+          f"cp {site}/bin/nl {site}/bin/own")
+    north.as_root(f"for d in bin lib; do mount --bind {site}/$d /usr/local/$d; done")
+    vm.write("job", "#!/bin/sh\nPATH=/usr/local/bin:$PATH; own 2>/dev/null; nl /dev/null\n")
+    vm.sh(f"{RUN} --once 'tac /dev/null; ./job'", "north\n")
+    vm.sh(f"{RUN} --once --software mine ./job", "")
 
 
 def test_workers_of_python_run_in_her_venv(vm, north):

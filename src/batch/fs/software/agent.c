@@ -11,6 +11,7 @@
 #include "fs/software/settings.h"
 #include "publish/host_table.h"
 #include "run/util/system.h"
+#include "settings/settings.h"
 #include "system/descriptors.h"
 
 #include <inttypes.h>
@@ -48,6 +49,11 @@ static void plant_tree(struct agent *agent)
     tree_add_root(tree, SETTINGS_ROOT);
     SOFTWARE_EACH(root, &agent->offer, SOFTWARE_SYSTEM_ROOT)
     tree_add_root(tree, root);
+    /* Only a request brings her /usr to a host with a GPU, whose drivers must stay out. */
+    agent->mount.own = (struct own_view){
+        .aside = agent->anchor.use == SOFTWARE_USES_SYSTEM ? agent->anchor.aside : nullptr,
+        .shows_code = software_choose(&agent->offer, settings_text(SETTING_PVM_HOST_SOFTWARE)) !=
+                      SOFTWARE_MINE};
 }
 
 /* Each command has listings of its own, since her computer checks all that are stored. */

@@ -2,6 +2,7 @@
 /* The anchor answers each of its two steps with one string, which is empty after a success. */
 #include "fs/software/anchor.h"
 
+#include "fs/software/own.h"
 #include "fs/software/settings.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -65,56 +66,12 @@ static void cover_file(const char *source, const char *path, struct strbuf *erro
         mount_at(source, path, error);
 }
 
-/* Administrators put data and whole applications here, which her software should not hide. The
- * host's programs in /usr/local/bin would take the place of hers. */
-static const char *const extended[] = {"/opt", "/usr/local", "/usr/local/share"};
-
-static char *own_place(const struct anchor *anchor, size_t index, char path[PATH_BYTES])
-{
-    return path_format(path, "%s/own%zu", anchor->directory, index);
-}
-
-static void set_own_aside(const struct anchor *anchor, struct strbuf *error)
-{
-    char place[PATH_BYTES];
-    for (size_t i = 0; i < ARRAY_LEN(extended) && error->length == 0; i++) {
-        const struct private_mount wish = {
-            .folder = extended[i],
-            .paths = (const char *const[]){own_place(anchor, i, place), nullptr},
-            .is_read_only = true};
-        if (file_exists_in(extended[i], ".") && mkdir(place, S_IRWXU) == 0)
-            (void)private_mount_add(&wish, error);
-    }
-}
-
-struct gap_search {
-    const char *directory;
-    bool has_gap;
-};
-
-static void find_gap(void *context, const char *path, const char *name, const struct stat *status)
-{
-    struct gap_search *search = context;
-    char hers[PATH_BYTES];
-    search->has_gap |= !file_mode(path_format(hers, "%s/%s", search->directory, name));
-}
-
-static void extend_with_own(const struct anchor *anchor, struct strbuf *error)
-{
-    char place[PATH_BYTES];
-    for (size_t i = 0; i < ARRAY_LEN(extended) && error->length == 0; i++) {
-        struct gap_search search = {.directory = extended[i]};
-        file_each(own_place(anchor, i, place), find_gap, &search);
-        if (search.has_gap && S_ISDIR(file_mode(extended[i])))
-            (void)private_mount_complete(extended[i], place, error);
-    }
-}
-
 /* /usr comes first, and the host's /lib may be a link into it. */
 static void mount_system(const struct anchor *anchor, struct strbuf *error)
 {
     char source[PATH_BYTES], real[PATH_BYTES];
-    set_own_aside(anchor, error);
+    struct own_directories own;
+    own_set_aside(&own, anchor->aside, error);
     SOFTWARE_EACH(root, anchor->offer, SOFTWARE_SYSTEM_ROOT)
     {
         const bool is_linked = S_ISLNK(file_mode(root)) && realpath(root, real) &&
@@ -122,7 +79,7 @@ static void mount_system(const struct anchor *anchor, struct strbuf *error)
         if (!is_linked)
             mount_at(path_format(source, "%s%s", anchor->top, root), root, error);
     }
-    extend_with_own(anchor, error);
+    own_mount_directories(&own, error);
     if (error->length == 0)
         (void)private_mount_complete(SETTINGS_ROOT,
                                      path_format(source, "%s" SETTINGS_ROOT, anchor->top), error);
@@ -198,6 +155,7 @@ int anchor_start(struct anchor *anchor, struct strbuf *error)
         mkdir(path_format(anchor->top, "%s/files", anchor->directory), S_IRWXU) < 0)
         return text_fail(error, "it has no place for a mount: %s; check its PVM_TMP",
                          strerror(errno));
+    path_format(anchor->aside, "%s/own", anchor->directory);
     if (anchor->use == SOFTWARE_USES_SYSTEM)
         write_accounts(anchor);
     const pid_t pid = socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) < 0 ? -1 : fork();

@@ -19,6 +19,7 @@ struct anchor {
     int fd;                     /* readable when the roots are mounted */
     char directory[PATH_BYTES]; /* of its own */
     char top[PATH_BYTES];       /* in which all her files are mounted */
+    char aside[PATH_BYTES];     /* below which the host's covered roots are */
 };
 
 /* The caller sets the first two members, and must not be a task yet. Returns the descriptor of the

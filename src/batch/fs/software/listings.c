@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The file has the layout of an answer, with the idle runs in place of the failure. A damaged
- * listing has another key, and so is replaced. */
+ * listing has another key, and so is replaced. A failed one is stored as empty, so that the check
+ * brings its failure too. */
 #include "fs/software/listings.h"
 
 #include "run/util/tree.h"
@@ -85,7 +86,7 @@ void listings_store(const struct listings *listings)
 {
     struct wr bytes = {};
     MAP_EACH(const struct listing, listing, &listings->by_path) {
-        if (listing->failure || listing->is_asked || listing->idle_runs >= IDLE_RUNS_MAX)
+        if (listing->is_asked || listing->idle_runs >= IDLE_RUNS_MAX)
             continue;
         peer_put_text(&bytes, strbuf_text(&listing->path));
         wr_u32(&bytes, listing->idle_runs);

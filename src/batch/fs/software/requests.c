@@ -35,13 +35,15 @@ static int need_listing(struct software_mount *mount, struct node *directory)
     if (directory->is_listed)
         return 0;
     const struct listing *listing = listings_get(&mount->listings, directory->path);
-    if (!listing)
+    if (!own_is_ready(&mount->own, &mount->listings, directory->path) || !listing)
         return MUST_WAIT;
     if (listing->failure == ENOENT || listing->failure == ENOTDIR)
         return ESTALE;
-    if (!listing->failure)
-        tree_fill(&mount->tree, directory, text_reader(&listing->entries));
-    return listing->failure;
+    if (listing->failure)
+        return listing->failure;
+    tree_fill(&mount->tree, directory, text_reader(&listing->entries));
+    own_add_entries(&mount->own, &mount->listings, &mount->tree, directory);
+    return 0;
 }
 
 static struct wr begin_wish(enum software_message type, const struct node *file)

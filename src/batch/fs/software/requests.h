@@ -9,13 +9,13 @@
 
 #include "fs/common/session.h"
 #include "fs/software/blocks.h"
-#include "fs/software/listings.h"
-#include "fs/software/tree.h"
+#include "fs/software/own.h"
 
 struct software_mount {
     struct peer server;
     struct tree tree;
     struct listings listings;
+    struct own_view own;
     struct blocks blocks;
     struct map fetches;  /* by the key of a block that was asked for: 1 + its failure so far */
     struct list waiting; /* the requests */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* pvm-files(7) has this rule in words. */
+/* pvm-fs(1) has this rule in words. */
 #include "fs/software/settings.h"
 
 #include "base/names.h"

@@ -62,6 +62,11 @@ struct node *tree_node(const struct tree *tree, uint64_t number)
     return map_get(&tree->nodes, number);
 }
 
+void tree_add_child(struct tree *tree, struct node *directory, const struct entry *entry)
+{
+    add_node(tree, directory, entry)->is_listed = true;
+}
+
 void tree_fill(struct tree *tree, struct node *directory, struct rd entries)
 {
     for (struct entry entry; entry_take(&entries, &entry);)

@@ -31,6 +31,8 @@ void tree_add_root(struct tree *tree, const char *root);
 struct node *tree_node(const struct tree *tree, uint64_t number);
 /* Gives |directory| the children that its listing has. */
 void tree_fill(struct tree *tree, struct node *directory, struct rd entries);
+/* Adds one that is not hers. A directory stays empty. */
+void tree_add_child(struct tree *tree, struct node *directory, const struct entry *entry);
 /* Returns nullptr if it has none of that name. */
 struct node *tree_child(const struct node *directory, const char *name);
 /* All files seem to be the user's, since the host has other accounts. */
