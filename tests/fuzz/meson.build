@@ -45,7 +45,7 @@ if is_variable('run_dep')
                 'journal_index': [runs_dep, [], [], '20000']}
 endif
 if is_variable('fs_dep')
-  harnesses += {'directory': [fs_dep, [], [], '20000']}
+  harnesses += {'directory': [fs_dep, [], [], '20000'], 'software': [fs_dep, [], [], '20000']}
 endif
 replay_main = static_library('replay', 'replay.c', c_args: os_args, include_directories: fuzz_inc,
                              dependencies: base_dep)

@@ -4,6 +4,8 @@
 
 #include "os/digest.h"
 
+#include <string.h>
+
 void entry_put(struct wr *listing, const struct entry *entry)
 {
     peer_put_text(listing, entry->name);
@@ -24,7 +26,7 @@ bool entry_take(struct rd *listing, struct entry *entry)
     entry->mtime_ns = rd_u64(listing);
     entry->version = rd_u64(listing);
     entry->identity = rd_u64(listing);
-    return rd_ok(listing) && *entry->name;
+    return rd_ok(listing) && *entry->name && !strchr(entry->name, '/');
 }
 
 uint64_t listing_key(const void *bytes, size_t length)
