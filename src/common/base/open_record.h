@@ -223,8 +223,8 @@ static inline const char *open_entry_name(const struct open_record *record,
 
 enum open_lack {
     OPEN_LACKS_FILE = 'F', /* a path in the system's directories of software */
-    /* dlopen() has failed. The lines are its argument, which is absolute if it has a slash; the
-     * file that has called it; the program; and LD_LIBRARY_PATH. */
+    /* dlopen() or a listing has failed. The lines are its argument, which is absolute if it has a
+     * slash; the file that has called it; the program; and LD_LIBRARY_PATH. */
     OPEN_LACKS_LIBRARY = 'L',
     OPEN_HAS_LIBRARY = 'H' /* after such a failure, that process has loaded this last name */
 };

@@ -139,6 +139,17 @@ def test_a_missing_plugin_fails_the_run(vm, north, plugins, start):
     vm.sh(f"{start} --per-host libdrag.so ./load libdrag.so", "skipped\n")
 
 
+def test_so_does_a_missing_directory_of_plugins(vm, north, plugins):
+    vm.write("list.c", """
+        #include <dirent.h>
+        int main(int count, char **names) { opendir(names[1]); }
+    """)
+    vm.sh(f"cc list.c -o list && mkdir {plugins}/fast && mv {plugins}/libfast.so {plugins}/fast")
+    fails(vm, f"{RANKS} ./list {plugins}", "could not load the plug-in ~/envs/work/lib/libdrag.so")
+    vm.sh(f"{RANKS} ./list {plugins}/fast && {RANKS} ls {plugins} 2>&1 | grep -c 'the plug-in'",
+          "0\n", status=1)
+
+
 def test_probes_for_optional_libraries_do_not(vm, north, plugins):
     shutil.copy(plugins / "libdrag.so", vm.folder / "libdrag.so")
     write(plugins / "libbroken.so", "no library\n")

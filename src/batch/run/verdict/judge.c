@@ -387,14 +387,15 @@ static enum fault judge_package(struct trial *trial)
 /* ---- plug-ins ---- */
 
 /* An installed program that the host has itself may have other installed plug-ins there. The
- * detail becomes the path of her file. */
+ * detail becomes the path of her file. A missing directory of her own is judged as any miss. */
 static enum fault judge_plugin(struct trial *trial)
 {
     struct judge *judge = trial->judge;
     const struct brief *brief = &judge->brief;
     const struct fact *fact = trial->fact;
     const char *path = trial->detail;
-    if (plugins_find(fact, trial->detail) != LIBRARY_PLUGIN || stat(path, &trial->status) < 0 ||
+    const enum library_kind kind = plugins_find(fact, trial->detail);
+    if ((kind != LIBRARY_PLUGIN && kind != LIBRARY_LISTED) || stat(path, &trial->status) < 0 ||
         file_birth_us(path, &trial->status) > brief->began_us)
         return FAULT_NONE;
     const char *inside = path_below(path, brief->directory.text);
@@ -402,7 +403,7 @@ static enum fault judge_plugin(struct trial *trial)
         (inside && per_host_matches(&brief->per_host, inside)))
         return FAULT_NONE;
     if (is_hers(judge, path, &trial->status))
-        return FAULT_OWN_PLUGIN;
+        return kind == LIBRARY_LISTED ? FAULT_NONE : FAULT_OWN_PLUGIN;
     const bool is_sent = fact->flags & FACT_IS_SENT ||
                          program_files_belong_to_user(fact->path, strbuf_text(&brief->home));
     trial->is_of_environment = is_in_environment(judge, path);

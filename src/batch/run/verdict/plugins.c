@@ -6,6 +6,7 @@
 #include "base/elf.h"
 #include "base/names.h"
 #include "os/program_files.h"
+#include "system/file.h"
 #include "system/mapped_file.h"
 
 #include <stdlib.h>
@@ -24,7 +25,8 @@ static const char *const *const optional_libraries = NAMES(
 static const char *const *const probing_callers = NAMES(
     "libpvm", "libmpi.", "libmpich.", "libopen-", "libpmix", "libhwloc", "libfabric", "libuc",
     "libomp", "libiomp", "libgomp", "libmkl", "libflexiblas", "libOpenCL", "libGL", "libEGL",
-    "libvulkan", "libcrypto", "libgnutls", "libp11-kit", "libkrb5", "libsasl", "libgmodule");
+    "libvulkan", "libcrypto", "libgnutls", "libp11-kit", "libkrb5", "libsasl", "libgmodule",
+    "libglib");
 
 static bool has_version(const char *name)
 {
@@ -134,6 +136,32 @@ static enum library_kind examine_library(const char *path, const char *library_p
     return kind;
 }
 
+struct plugin_search {
+    const char *library_path;
+    char found[PATH_BYTES];
+};
+
+static void examine_entry(void *context, const char *path, const char *name,
+                          const struct stat *status)
+{
+    struct plugin_search *search = context;
+    const char *ending = strrchr(name, '.');
+    if (!*search->found && ending && str_equal(ending, ".so") && plugins_may_be_needed(name, "") &&
+        examine_library(path, search->library_path) == LIBRARY_PLUGIN)
+        str_copy(search->found, sizeof(search->found), path);
+}
+
+/* For a directory, |path| becomes that of a plug-in in it. */
+static enum library_kind examine_path(char path[PATH_BYTES], const char *library_path)
+{
+    struct plugin_search search = {.library_path = library_path};
+    if (!file_exists_in(path, "."))
+        return examine_library(path, library_path);
+    file_each(path, examine_entry, &search);
+    str_copy(path, PATH_BYTES, search.found);
+    return *path ? LIBRARY_LISTED : LIBRARY_NONE;
+}
+
 enum library_kind plugins_find(const struct fact *fact, char path[PATH_BYTES])
 {
     char program[PATH_BYTES], name[PATH_BYTES];
@@ -151,7 +179,7 @@ enum library_kind plugins_find(const struct fact *fact, char path[PATH_BYTES])
     join_directories(&directories, &list);
     str_copy(path, PATH_BYTES, expand_origin(fact->detail, length, program, name));
     const bool is_found = strchr(name, '/') || search_name(name, &directories, path);
-    const enum library_kind kind = is_found ? examine_library(path, list.text) : LIBRARY_NONE;
+    const enum library_kind kind = is_found ? examine_path(path, list.text) : LIBRARY_NONE;
     strbuf_fini(&directories);
     strbuf_fini(&list);
     return kind;

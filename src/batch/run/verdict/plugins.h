@@ -15,7 +15,12 @@
 /* False if the dlopen() of |name| by the file |caller| is surely such a probe. No I/O. */
 bool plugins_may_be_needed(const char *name, const char *caller);
 
-enum library_kind { LIBRARY_NONE, LIBRARY_GENERAL, LIBRARY_PLUGIN };
+enum library_kind {
+    LIBRARY_NONE,
+    LIBRARY_GENERAL,
+    LIBRARY_PLUGIN,
+    LIBRARY_LISTED /* a plug-in in a directory that the program could not list */
+};
 
 /* Repeats the search of a FACT_UNLOADED on her computer, and writes the |path| that it finds. A
  * file that would not load here either is LIBRARY_NONE. It blocks. */

@@ -5,6 +5,7 @@
 #undef _TIME_BITS
 #include "system/linux/open_calls.h"
 #include "system/linux/open_hook_fortran.h"
+#include "system/linux/open_hook_loads.h"
 #include "system/linux/open_hook_programs.h"
 #include "system/linux/open_hook_r.h"
 #include "system/linux/open_library.h"
@@ -352,6 +353,8 @@ HOOK(void *, opendir, const char *path)
     errno = saved_errno;
     void *listing = NEXT(opendir)(path);
     notes_after(view, &call, listing ? 0 : errno);
+    if (!listing && !is_called_by_python(__builtin_return_address(0)))
+        loads_miss_directory(path, __builtin_return_address(0));
     return listing;
 }
 
@@ -401,7 +404,11 @@ static void note_pattern(const char *pattern, int flags)
 #define LISTING_HOOKS(size)                                                                        \
     HOOK(int, scandir##size, const char *path, void *to, void *filter, void *order)                \
     {                                                                                              \
-        return NOTED(NEXT(scandir##size)(path, to, filter, order), call_here(CALL_LIST, path));    \
+        const int count = NOTED(NEXT(scandir##size)(path, to, filter, order),                      \
+                                call_here(CALL_LIST, path));                                       \
+        if (count < 0)                                                                             \
+            loads_miss_directory(path, __builtin_return_address(0));                               \
+        return count;                                                                              \
     }                                                                                              \
     HOOK(int, scandirat##size, int at, const char *path, void *to, void *filter, void *order)      \
     {                                                                                              \

@@ -21,11 +21,11 @@ PER_THREAD struct {
 } last;
 static _Atomic bool has_failed;
 
-[[gnu::noinline]] static void note_failure(struct view *view, const void *caller)
+[[gnu::noinline]] static void note_failure(struct view *view, const char *name, const void *caller)
 {
     char directory[OPEN_RECORD_SHORT_PATH_BYTES], program[OPEN_RECORD_SHORT_PATH_BYTES];
     const char *library_path = program_variable(environ, "LD_LIBRARY_PATH=");
-    const bool is_relative = strchr(last.name, '/') && !strchr("/$", *last.name) &&
+    const bool is_relative = strchr(name, '/') && !strchr("/$", *name) &&
                              view->call(SYS_getcwd, directory, sizeof(directory)) > 0;
     const long length = view->call(SYS_readlinkat, (long)AT_FDCWD, "/proc/self/exe", program,
                                    sizeof(program) - 1);
@@ -34,7 +34,7 @@ static _Atomic bool has_failed;
     const char *slash = is_relative ? "/" : "";
     has_failed = true;
     notes_lack(view, OPEN_LACKS_LIBRARY,
-               (const char *const[]){base, slash, last.name, "\n", library_path_of(caller), "\n",
+               (const char *const[]){base, slash, name, "\n", library_path_of(caller), "\n",
                                      program, "\n", library_path, nullptr});
 }
 
@@ -47,9 +47,17 @@ void loads_settle(void)
     const char *slash = strrchr(last.name, '/'), *name = slash ? slash + 1 : last.name;
     last.caller = nullptr;
     if (!library_is_loaded(name))
-        note_failure(library_own_view(), caller);
+        note_failure(library_own_view(), last.name, caller);
     else if (has_failed)
         notes_lack(library_own_view(), OPEN_HAS_LIBRARY, (const char *const[]){name, nullptr});
+    errno = saved_errno;
+}
+
+void loads_miss_directory(const char *path, const void *caller)
+{
+    const int saved_errno = errno;
+    if (saved_errno == ENOENT && *path == '/' && library_view()->record && library_owns_memory())
+        note_failure(library_own_view(), path, caller);
     errno = saved_errno;
 }
 

@@ -5,5 +5,7 @@
 
 /* Notes the outcome of this thread's last dlopen(). Call it before the program ends. */
 void loads_settle(void);
+/* Call it when a listing has failed, since the directory may be one of plug-ins. It keeps errno. */
+void loads_miss_directory(const char *path, const void *caller);
 
 #endif
