@@ -13,13 +13,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Under this name it is no guest (core/replicated/holders.h). Giving up that hold would take three
+ * round trips. */
 static int enrol(void)
 {
+    part_prepare();
+    pvmsettaskname(FS_PROGRAM);
     unsetenv(FOLDER_VARIABLE);
     pvm_setopt(PvmAutoErr, 0);
     pvm_setopt(PvmRoute, PvmDontRoute);
     pvmi_route_only_bulk();
-    return part_enrol();
+    return pvm_mytid();
 }
 
 static bool watch(struct peer *peer)

@@ -89,11 +89,11 @@ static void add_entry(void *context, const char *path, const char *name, const s
     char target[PATH_BYTES];
     if (!is_shown(addition, name, status->st_mode))
         return;
-    const struct entry entry = {
-        .name = name,
-        .target = path_format(target, "%s%s", addition->view->aside, path),
-        .mode = S_ISDIR(status->st_mode) ? MOUNT_POINT_MODE : S_IFLNK | ACCESSPERMS,
-        .mtime_ns = file_mtime_ns(status)};
+    const struct entry entry = {.name = name,
+                                .target = path_format(target, "%s%s", addition->view->aside, path),
+                                .mode = S_ISDIR(status->st_mode) ? MOUNT_POINT_MODE
+                                                                 : S_IFLNK | ACCESSPERMS,
+                                .mtime_ns = file_mtime_ns(status)};
     tree_add_child(addition->tree, addition->directory, &entry);
 }
 

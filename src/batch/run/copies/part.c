@@ -27,7 +27,7 @@ struct users {
 };
 
 /* Slurm's warnings go to all processes of a job, whose last files must still come back. */
-int part_enrol(void)
+void part_prepare(void)
 {
     static const char *const inherited[] = {OWNER_VARIABLE, "PVM_EXPORT", "PVMTASK", "PVMCTX"};
     static const int ignored[] = {SIGPIPE, SIGXFSZ, SIGUSR1, SIGUSR2};
@@ -40,6 +40,11 @@ int part_enrol(void)
     signals_watch((int[]){SIGTERM, 0});
     if (getenv("SLURM_JOB_ID"))
         signal_ignore(SIGTERM);
+}
+
+int part_enrol(void)
+{
+    part_prepare();
     pvmsettaskname(WORKER_PROGRAM);
     const int tid = pvm_mytid();
     if (tid > 0)

@@ -8,8 +8,9 @@
 
 #include <poll.h>
 
-/* Enrols a task that belongs to no program and does not hold the virtual machine. Returns its tid,
- * or an error. */
+/* Sets the variables and signals of a task that belongs to no program. */
+void part_prepare(void);
+/* Does that, and enrols without holding the virtual machine. Returns the tid, or an error. */
 int part_enrol(void);
 /* Waits up to |timeout_ms| for a message, a signal or input on |fd|, which may be -1. Returns true
  * for the last. */

@@ -3,6 +3,7 @@
 #include "core/replicated/holders.h"
 
 #include "base/report.h"
+#include "base/software.h"
 #include "core/state/state.h"
 #include "wire/holders.h"
 
@@ -138,7 +139,7 @@ static void enter_guest(struct node *node, uint32_t tid, uint32_t order)
 
 static void make_guest(struct node *node, struct task *task)
 {
-    if (task->was_forked || task->hold != TASK_HOLDS_NOT)
+    if (task->was_forked || task->hold != TASK_HOLDS_NOT || str_equal(task->name, FS_PROGRAM))
         return;
     task->hold = TASK_IS_GUEST;
     enter_guest(node, task->tid, task->tid);

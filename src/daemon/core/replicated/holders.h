@@ -3,7 +3,8 @@
  *
  *   declared  a task that has put an entry into USERS or SPAWNED, until it deletes that or ends.
  *             Its children do not hold.
- *   guest     any other task that a user started, such as a console, and all its descendants
+ *   guest     any other task that a user started, such as a console, and all its descendants;
+ *             but not pvm-fs, which works for another task
  *   job       a Python job that is kept in the mailboxes
  *   output    a host whose log has the output of a team that has lost its `pvm`, until a halt
  *   away      a host that was removed for silence while it had USERS, until it rejoins, and for

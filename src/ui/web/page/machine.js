@@ -24,7 +24,8 @@ const LOOKS = {
   "unknown": ["grey", DASH],
 };
 
-const HELPERS = ["pvm run", "pvm-run"], WELL = ["computes", "in PVM", "waits", "starting"];
+const HELPERS = ["pvm run", "pvm-run", "pvm-fs"];
+const WELL = ["computes", "in PVM", "waits", "starting"];
 
 /** @type {Map<string, Box>} */
 const boxes = new Map();

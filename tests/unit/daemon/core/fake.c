@@ -473,7 +473,7 @@ struct fake_task *fake_task(struct fake *fake, int node, uint32_t pid, uint64_t 
                                             .signature = fake->signature ? fake->signature
                                                                          : 0x00408c41,
                                             .pid = task->pid,
-                                            .cookie = cookie, .name = ""};
+                                            .cookie = cookie, .name = fake->name ? fake->name : ""};
     struct message answer = fake_request(fake, task, &enrol);
     if (answer.type == TM_SERVICES) {
         task->services = answer.tm_services;

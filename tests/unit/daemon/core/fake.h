@@ -153,6 +153,7 @@ struct fake {
     uint32_t mcast_chains;
     uint32_t tasks_max;
     uint32_t signature;        /* of the next tasks; 0 = the daemon's */
+    const char *name;          /* likewise; NULL = none */
     bool is_temporary;
     bool is_mobile;            /* the next daemons */
     bool shares_memory;

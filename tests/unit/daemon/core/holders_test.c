@@ -2,6 +2,7 @@
 /* A temporary virtual machine halts when its last holder has gone, and no sooner. */
 #include "fake.h"
 
+#include "base/software.h"
 #include "core/state/state.h"
 #include "tap.h"
 #include "wire/holders.h"
@@ -162,6 +163,17 @@ static void test_descendants_of_a_guest(void)
     fake_destroy(fake);
 }
 
+static void test_file_server(void)
+{
+    struct fake_task *a;
+    struct fake *fake = temporary(2, &a);
+    fake->name = FS_PROGRAM;
+    fake_spawn(fake, fake_task(fake, 1, 0, 0), 0, "", 1);
+    leave(fake, a);
+    OK(halts(fake, 0), "neither pvm-fs nor its child holds");
+    fake_destroy(fake);
+}
+
 static void test_lost_master(void)
 {
     struct fake_task *a;
@@ -252,6 +264,7 @@ int main(void)
     TEST(test_marked_by_a_task);
     TEST(test_jobs);
     TEST(test_descendants_of_a_guest);
+    TEST(test_file_server);
     TEST(test_lost_master);
     TEST(test_silent_host);
     TEST(test_disowned);
