@@ -124,6 +124,30 @@ def test_all_ways_reach_bare_debians(vm, hosts):
     assert run_python(vm, names).startswith("glibc 2.31,")
 
 
+@pytest.mark.parametrize("release", [11, 13])
+def test_bare_debians_use_her_software(vm, hosts, release):
+    """They lack Python, and have a program that she lacks."""
+    host = hosts.make("bare")
+    host.allow_fuse()
+    own = host.tmp.parent / "bin"
+    vm.sh(f"mkdir {own} && cp {systems.ROOTS}/base-bullseye/usr/bin/tac {own}/own || true")
+    systems.debian(host, release)
+    host.as_root(f"mount --bind {own} /usr/local/bin")
+    vm.write("s.py", """
+        import os, numpy
+        from mpi4py import MPI
+        total = MPI.COMM_WORLD.allreduce(int(numpy.ones((9, 9)).dot(numpy.ones(9)).sum()))
+        if MPI.COMM_WORLD.rank == 0:
+            print(total, os.confstr("CS_GNU_LIBC_VERSION"))
+    """)
+    if vm.sh("/usr/bin/python3 -c 'import mpi4py, numpy'", status=None).status:
+        pytest.skip("python3-mpi4py is not installed")
+    expected = vm.sh("pvm mpirun --host localhost:3 -n 3 /usr/bin/python3 s.py").out
+    vm.sh("pvm mpirun --host bare:2,localhost -n 3 /usr/bin/python3 s.py", expected)
+    vm.write("t.py", "import numpy, os\nos.system(f'seq {numpy.int8(2)} | own')\n")
+    vm.sh("pvm run -S bare --no-local --once /usr/bin/python3 t.py", "2\n1\n")
+
+
 @pytest.mark.faults
 def test_a_team_recovers_on_an_old_host(vm, hosts):
     systems.debian(hosts.make("old"), 11)
