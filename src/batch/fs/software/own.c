@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <string.h>
+#include <unistd.h>
 
 /* None of her directories has the sticky bit here. */
 enum { MOUNT_POINT_MODE = S_IFDIR | S_ISVTX | 0555 };
@@ -147,11 +148,9 @@ static void mount_entry(void *context, const char *path, const char *name,
 /* The descriptors lead to the covered directories, in which the user may be able to write. */
 void own_mount_directories(struct own_directories *own, struct strbuf *error)
 {
-    char covered[PATH_BYTES];
     for (size_t i = 0; i < ARRAY_LEN(of_data); i++) {
-        if (own->fds[i] >= 0)
-            file_each(path_format(covered, "/proc/self/fd/%d", own->fds[i]), mount_entry,
-                      &(struct mounting){of_data[i], error});
+        if (own->fds[i] >= 0 && fchdir(own->fds[i]) == 0)
+            file_each(".", mount_entry, &(struct mounting){of_data[i], error});
         fd_close(&own->fds[i]);
     }
 }

@@ -36,7 +36,7 @@ struct own_directories {
 
 /* Before her roots are mounted: shows the host's, read-only, below the new directory |place|. */
 void own_set_aside(struct own_directories *own, const char *place, struct strbuf *error);
-/* Afterwards. */
+/* Afterwards. It changes the working directory. */
 void own_mount_directories(struct own_directories *own, struct strbuf *error);
 
 #endif
