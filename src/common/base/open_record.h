@@ -61,6 +61,8 @@ struct open_record {
     _Atomic uint32_t change_count; /* see open_record_next_changed() */
     uint32_t site, site_count;     /* a site from |site_count| on has no counter */
     bool wants_hook;               /* else tasks only sign in */
+    bool is_served;                /* other hosts mount the working directory: --share-folder */
+    _Atomic uint32_t unwritten;    /* then the offset of the first entry that met a full disk */
     _Atomic uint32_t task_count;   /* that have signed in */
     _Atomic uint32_t lowest_rank;  /* UINT32_MAX = unknown */
     _Atomic uint32_t gap;          /* the first enum open_gap; |gap_program| belongs to it */

@@ -16,23 +16,23 @@
 #include <string.h>
 
 /* A larger file gets its digest only when it goes back. */
-enum { DIGESTED_BYTES_MAX = 64 * 1024, KEY_BYTES = 24 };
+enum { DIGESTED_BYTES_MAX = 64 * 1024 };
 
 /* ---- the record ---- */
 
 /* The agent of a node leaves with its last task, so tasks must not find its record without
  * asking. */
 static const char *write_key(const struct folder_address *address, const char *directory,
-                             bool is_of_node, char key[KEY_BYTES])
+                             bool is_of_node, char key[SITE_KEY_BYTES])
 {
     const uint64_t hash = hash_word(folder_address_key(address), directory);
-    str_format(key, KEY_BYTES, "%016" PRIx64 "%s", hash, is_of_node ? "n" : "");
+    str_format(key, SITE_KEY_BYTES, "%016" PRIx64 "%s", hash, is_of_node ? "n" : "");
     return key;
 }
 
 int site_open(struct site *site, const char *directory)
 {
-    char key[KEY_BYTES];
+    char key[SITE_KEY_BYTES];
     if (site->watch.record || site->plan.site_count == 0)
         return 0;
     str_copy(site->directory, sizeof(site->directory), directory);
@@ -46,6 +46,8 @@ int site_open(struct site *site, const char *directory)
         .only_signs_in = !site->plan.wants_hook};
     site->scene.directory = site->directory;
     const int error = watch_open(&site->watch, &plan);
+    if (!error)
+        site->watch.record->is_served = site->address->is_shared;
     return error == EEXIST ? 0 : error;
 }
 
@@ -54,13 +56,20 @@ void site_close(struct site *site)
     watch_close(&site->watch);
     witness_close(site->witness);
     site->witness = nullptr;
+    strbuf_fini(&site->fault);
 }
 
 /* ---- a task ---- */
 
+const char *site_key(const struct folder_address *address, const char *directory,
+                     char key[SITE_KEY_BYTES])
+{
+    return write_key(address, directory, false, key);
+}
+
 bool site_exists(const struct folder_address *address, const char *directory)
 {
-    char key[KEY_BYTES];
+    char key[SITE_KEY_BYTES];
     struct watch watch = {0};
     const bool exists = watch_join(&watch, write_key(address, directory, false, key));
     watch_close(&watch);
@@ -69,7 +78,7 @@ bool site_exists(const struct folder_address *address, const char *directory)
 
 bool site_enter(struct watch *watch, const struct folder_address *address, const char *directory)
 {
-    char key[KEY_BYTES];
+    char key[SITE_KEY_BYTES];
     const char *word = getenv(RANKS_VARIABLE) ? getenv(RANKS_VARIABLE)
                                               : settings_text(SETTING_PVM_INDEX);
     if (!watch_join(watch, write_key(address, directory, false, key)) &&
@@ -179,6 +188,20 @@ void site_write_report(struct site *site, bool has_ended, const struct baseline 
     text_add_rest(bytes, written_reader(&out));
     wr_fini(&out);
     strbuf_fini(&evidence);
+}
+
+const char *site_fault(struct site *site)
+{
+    const struct open_record *record = site->watch.record;
+    const uint32_t offset = record ? record->unwritten : 0;
+    if (!offset || site->fault.length > 0)
+        return site->fault.text;
+    const struct open_entry *entry = open_record_next(record, nullptr);
+    while (entry && (const char *)entry != (const char *)record + offset)
+        entry = open_record_next(record, entry);
+    text_addf(&site->fault, "could not write %s, because its disk or your quota is full; make room",
+              entry ? open_entry_name(record, entry) : "a new file");
+    return site->fault.text;
 }
 
 void site_explain(struct site *site, struct strbuf *evidence)

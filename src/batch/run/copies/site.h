@@ -22,7 +22,10 @@ struct site {
     struct watch watch;
     char directory[PATH_BYTES]; /* real */
     uint32_t reported_count;    /* the record's |change_count| at the last report */
+    struct strbuf fault;
 };
+
+enum { SITE_KEY_BYTES = 24 };
 
 /* The tasks work in |directory|. It does nothing if |site| is open, if the plan has no record, or
  * if another host on this computer has that record. 0, or an errno value. */
@@ -32,12 +35,18 @@ struct site {
  * or nullptr. */
 void site_write_report(struct site *site, bool has_ended, const struct baseline *compared,
                        struct strbuf *bytes);
+/* Returns a clause with cause and remedy if tasks on the host that serves the directory of
+ * --share-folder have met a full disk; else nullptr. */
+const char *site_fault(struct site *site);
 /* For an agent, after its tasks have failed: appends the evidence for run/verdict/hints.h. */
 void site_explain(struct site *site, struct strbuf *evidence);
 void site_close(struct site *site);
 
 /* True if the service or a host's agent keeps a record for |directory| on this computer. */
 bool site_exists(const struct folder_address *address, const char *directory);
+/* Writes and returns the key of that record, for watch_join(). */
+const char *site_key(const struct folder_address *address, const char *directory,
+                     char key[SITE_KEY_BYTES]);
 /* For an entry: joins the record, and signs its task in. Returns false if there is none. */
 bool site_enter(struct watch *watch, const struct folder_address *address, const char *directory);
 

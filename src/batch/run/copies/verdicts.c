@@ -168,6 +168,8 @@ void verdicts_read_own_site(struct hub *hub, bool has_ended)
     const struct reporter reporter = {.host = hub->host, .report = &hub->report};
     site_write_report(&hub->site, has_ended, nullptr, &bytes);
     verdicts_take_report(hub, &reporter, text_reader(&bytes), asked_us);
+    if (site_fault(&hub->site))
+        verdicts_take_fault(hub, hub->host, site_fault(&hub->site), nullptr);
     strbuf_fini(&bytes);
 }
 

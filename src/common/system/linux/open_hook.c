@@ -24,6 +24,9 @@ enum {
     GLOB_EXPANDS_HOME = 1 << 12 | 1 << 14
 };
 
+/* Together a minute, which is longer than the kernel lets a lease resist. */
+enum { LEASE_WAIT_NS = 2000000, LEASE_TRIES = 30000 };
+
 /* |has_failed| is a test of the |result| of |real|. */
 #define NOTED_IF(has_failed, real, described)                                                      \
     (__extension__({                                                                               \
@@ -90,9 +93,25 @@ static int after_open(struct call *call, int fd)
     return fd;
 }
 
+/* With O_NONBLOCK, as truncate(1) has it, an opening fails while the server of --share-folder has
+ * a lease on the file. It has told the server to give that up, so this waits a moment. */
+static bool has_met_lease(int fd, int flags)
+{
+    const struct view *view = library_own_view();
+    if (fd >= 0 || errno != EAGAIN || !(flags & O_NONBLOCK) || !view->record ||
+        !view->record->is_served)
+        return false;
+    view->call(SYS_nanosleep, &(struct timespec){.tv_nsec = LEASE_WAIT_NS}, nullptr);
+    errno = EAGAIN;
+    return true;
+}
+
 #define RETURN_OPENED(directory, flags, real)                                                      \
     struct call call = before_open(directory, path, flags);                                        \
-    return after_open(&call, real)
+    int fd = real;                                                                                 \
+    for (int tries = 0; tries < LEASE_TRIES && has_met_lease(fd, flags); tries++)                  \
+        fd = real;                                                                                 \
+    return after_open(&call, fd)
 
 #define TAKE_MODE(mode)                                                                            \
     va_list rest;                                                                                  \
@@ -565,15 +584,18 @@ long hook_syscall(long number, ...)
 
 HOOK(int, fclose, FILE *stream)
 {
+    tracks_check_room(library_own_view(), descriptor_of(stream));
     const uint32_t track = tracks_take(descriptor_of(stream));
     const int status = NEXT(fclose)(stream);
-    tracks_end_stream(library_own_view(), track);
+    tracks_end_stream(library_own_view(), track, status == 0 ? 0 : errno);
     return status;
 }
 
 HOOK(int, fflush, FILE *stream)
 {
     const int status = NEXT(fflush)(stream);
+    if (status != 0)
+        tracks_failed(library_own_view(), descriptor_of(stream), errno);
     tracks_compare(library_own_view(), descriptor_of(stream));
     return status;
 }

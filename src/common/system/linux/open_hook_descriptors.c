@@ -33,6 +33,8 @@ static ssize_t after_write(int fd, ssize_t moved)
 {
     if (moved > 0 && tracks_is_followed(fd))
         tracks_wrote(library_view(), fd, (size_t)moved);
+    else if (moved < 0)
+        tracks_failed(library_view(), fd, errno);
     return moved;
 }
 
@@ -173,8 +175,12 @@ HOOK(int, dup3, int fd, int copy, int flags)
 
 HOOK(int, close, int fd)
 {
+    const uint32_t id = tracks_awaited_id(fd);
     tracks_closing(library_own_view(), fd);
-    return NEXT(close)(fd);
+    const int status = NEXT(close)(fd);
+    if (status < 0) /* a file server may report a full disk only now */
+        notes_failed_change(library_view(), id, errno);
+    return status;
 }
 
 /* ---- locks and changes ---- */

@@ -262,8 +262,18 @@ static bool is_telling(int failure)
     errno = saved_errno;
 }
 
+void notes_failed_change(struct view *view, uint32_t id, int failure)
+{
+    if (!id || (failure != ENOSPC && failure != EDQUOT) || !view_enter(view))
+        return;
+    if (view->record->is_served && *view_name(view, id) != '/')
+        atomic_compare_exchange_strong(&view->record->unwritten, &(uint32_t){0}, id);
+    view_leave(view);
+}
+
 void notes_after(struct view *view, struct call *call, int failure)
 {
+    notes_failed_change(view, call->id, failure);
     const unsigned wishes = failure == ENOENT ? NAME_IS_MISSING : wishes_of(call);
     if (failure == ENOENT && !may_change(call) && names_is_of_software(view, call->at.path))
         notes_lack(view, OPEN_LACKS_FILE, (const char *const[]){call->at.path, nullptr});

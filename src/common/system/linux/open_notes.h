@@ -54,6 +54,8 @@ void notes_foresee(struct view *view, struct call *call);
 /* For a successful call on a descriptor, which is in the |directory| of |at|. */
 void notes_by_descriptor(struct view *view, struct call call);
 void notes_event(struct view *view, uint32_t id, enum open_event event);
+/* A change of the file |id| has ended with this |failure|: see |unwritten| in the record. */
+void notes_failed_change(struct view *view, uint32_t id, int failure);
 /* The note is made of the |pieces|, which end with nullptr. It is cut at PATH_MAX. */
 void notes_lack(struct view *view, enum open_lack kind, const char *const *pieces);
 

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/syscall.h>
+#include <sys/vfs.h>
 
 enum { TRACKED_MAX = 65536, MAPS_MAX = 256 };
 
@@ -177,8 +178,9 @@ uint32_t tracks_take(int fd)
         view_compare(view, id, &status);
 }
 
-void tracks_end_stream(struct view *view, uint32_t track)
+void tracks_end_stream(struct view *view, uint32_t track, int failure)
 {
+    notes_failed_change(view, id_of(track), failure);
     if (track & HOLDS_TO_WRITE && view_enter(view)) {
         const int saved_errno = errno;
         compare_by_name(view, id_of(track));
@@ -281,6 +283,22 @@ void tracks_wrote(struct view *view, int fd, size_t written_bytes)
     errno = saved_errno;
 }
 
+void tracks_failed(struct view *view, int fd, int failure)
+{
+    notes_failed_change(view, id_of(track_of(fd)), failure);
+}
+
+void tracks_check_room(struct view *view, int fd)
+{
+    struct statfs disk = {};
+    const int saved_errno = errno;
+    if (track_of(fd) & HOLDS_TO_WRITE && view->record->is_served &&
+        view->call(SYS_fstatfs, (long)fd, &disk) == 0 && disk.f_blocks > 0 &&
+        (view->record->is_of_root ? disk.f_bfree : disk.f_bavail) == 0)
+        tracks_failed(view, fd, ENOSPC);
+    errno = saved_errno;
+}
+
 uint32_t tracks_awaited_id(int fd)
 {
     return track_of(fd) & FOLLOWS_WRITES ? id_of(track_of(fd)) : 0;
@@ -357,8 +375,10 @@ void tracks_count_holds(struct view *view, bool holds)
     if (view->record->site_count == 0 || (atomic_exchange(&has_let_go, !holds) && !holds))
         return;
     for (int fd = 0; fd < track_end; fd++) {
-        if (!holds)
+        if (!holds) {
             tracks_compare(view, fd);
+            tracks_check_room(view, fd);
+        }
         count_hold(view, tracks[fd], holds);
     }
     for (const struct map *map = maps; map_count > 0 && map < maps + MAPS_MAX; map++)

@@ -25,11 +25,15 @@ void tracks_copied(struct view *view, int fd, int copy);
 void tracks_closing(struct view *view, int fd);
 /* The same for a stream, whose closing may write. The second follows the real call. */
 uint32_t tracks_take(int fd);
-void tracks_end_stream(struct view *view, uint32_t track);
+void tracks_end_stream(struct view *view, uint32_t track, int failure);
 
 bool tracks_is_followed(int fd);
 void tracks_read(struct view *view, int fd);
 void tracks_wrote(struct view *view, int fd, size_t written_bytes);
+/* A write has failed with this errno value. */
+void tracks_failed(struct view *view, int fd, int failure);
+/* The same for a stream that ends. Its writes fail unseen, so only its disk can tell. */
+void tracks_check_room(struct view *view, int fd);
 /* The entry of a descriptor whose writes are still followed, or 0. */
 uint32_t tracks_awaited_id(int fd);
 /* Counts a question for the length or position of |fd|, and returns how many there have been. It
