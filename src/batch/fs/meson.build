@@ -7,9 +7,10 @@ fuse_dep = dependency('fuse3', version: '>=3.10', required: fuse_option, static:
 if fuse_dep.found()
   fs_sources = files(
     'common/holder.c', 'common/peer.c', 'common/session.c',
-    'directory/agent.c', 'directory/anchor.c', 'directory/calls.c', 'directory/contents.c',
-    'directory/handles.c', 'directory/messages.c', 'directory/nodes.c', 'directory/operations.c',
-    'directory/scope.c', 'directory/server.c', 'directory/store.c',
+    'directory/agent.c', 'directory/anchor.c', 'directory/appends.c', 'directory/calls.c',
+    'directory/contents.c', 'directory/handles.c', 'directory/messages.c', 'directory/moves.c',
+    'directory/nodes.c', 'directory/operations.c', 'directory/scope.c', 'directory/server.c',
+    'directory/store.c',
     'software/agent.c', 'software/blocks.c', 'software/choice.c', 'software/anchor.c',
     'software/listings.c', 'software/messages.c', 'software/own.c', 'software/requests.c',
     'software/server.c', 'software/settings.c', 'software/tree.c')

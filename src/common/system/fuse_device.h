@@ -21,5 +21,8 @@ bool fuse_device_is_usable(void);
 /* True if the thread of a request has been killed, or exits. It cannot end until it has an
  * answer. */
 bool fuse_device_caller_is_killed(pid_t thread);
+/* The kernel cuts a long write() or writev() into several requests. Returns the length of the whole
+ * call in which the thread of a request waits, or 0 if that cannot be found out. */
+uint64_t fuse_device_measure_write(pid_t thread);
 
 #endif

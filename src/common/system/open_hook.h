@@ -53,6 +53,10 @@ struct open_start {
 void *open_hook_attach(struct open_record *record, const char *record_path, const char *directory,
                        struct open_start *start);
 
+/* Notes an |event| of a process that is not watched. All of |record| is mapped. */
+void open_hook_note(struct open_record *record, const char *record_path, const char *name,
+                    enum open_event event);
+
 /* While it |is_paused|, this thread's calls are left out of the record, except for the programs
  * that it starts. Returns the old state. */
 bool open_hook_pause(bool is_paused);

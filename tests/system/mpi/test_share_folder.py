@@ -138,6 +138,16 @@ def test_a_reader_that_is_ahead_sees_a_later_write(user):
 
 
 @LAYOUTS
+def test_a_reader_that_is_ahead_lets_the_serving_host_truncate(user, layout):
+    (user.folder / "big").write_bytes(b"o" * 3000000)
+    script(user, """
+        turn 1 'exec 3<big; dd bs=4096 count=10 status=none <&3 >/dev/null'
+        turn 0 'truncate -s 40963 big || exit'
+        turn 1 'cat <&3'""")
+    user.sh(f"{SHARE} {layout} ./job", "ooo", err="")
+
+
+@LAYOUTS
 def test_files_of_per_host_stay_apart_and_come_back(user, layout):
     user.write("cache/seed", "seed\n")
     user.write("out/shared", "")
@@ -159,7 +169,51 @@ def test_files_of_per_host_move_with_their_directory(user):
     user.sh(f"{SHARE} {FROM_HOME} --per-host '*.scr' ./job", "1\n", err="")
     assert user.read("out/final/a/r.scr") == "1\n" and not (user.folder / "tmp").exists()
     user.sh(f"rm -r out .turn*; {SHARE} {FROM_HOME} --per-host tmp/a/r.scr ./job", status=1,
-            err="along from tmp to final")
+            err="r.scr along from tmp/a to out/final/a")
+
+
+@LAYOUTS
+def test_they_follow_the_renames_of_other_hosts(user, layout):
+    user.write("in/seed.own", "seed\n")
+    script(user, """
+        turn 1 'mkdir -p a/deep b; echo a >a/1.own; echo b >b/2.own; echo deep >a/deep/3.own'
+        turn 0 'mv a c; mv b a; mv c b; mv in moved'
+        turn 1 'ls a b | xargs; cat b/deep/3.own moved/seed.own'
+        turn 0 'mv a last'""")
+    user.sh(f"{SHARE} {layout} --per-host '*.own' ./job && cat last/*.own b/*.own moved/* && ls",
+            "a: 2.own b: 1.own deep\ndeep\nseed\n" "b\na\nseed\n" "b\njob\nlast\nmoved\n")
+
+
+def append_beside_rank_0(user, mebibytes):
+    """Rank 1 appends long lines, by write() and by writev(), while rank 0 appends short ones."""
+    user.write("append.py", f"""
+        import os, sys, time
+        fd = os.open("log", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+        if sys.argv[1] == "0":
+            while not os.path.exists("done"):
+                os.write(fd, b"0\\n")
+                time.sleep(1e-5)
+        else:
+            while not os.path.getsize("log"):
+                pass
+            os.write(fd, b"1" * ({mebibytes} << 20) + b"\\n")
+            os.writev(fd, [b"111"] * 999 + [b"\\n"])
+            open("done", "w").close()
+    """)
+    script(user, "exec python3 append.py $rank")
+    return user.sh(f"{SHARE} {FROM_HOME} ./job", status=None)
+
+
+def test_a_long_append_stays_in_one_piece(user):
+    assert append_beside_rank_0(user, 5).status == 0
+    assert set(user.read("log").split()) == {"0", "1" * (5 << 20), "1" * 2997}
+
+
+@full
+def test_an_append_beyond_the_limit_stays_in_one_piece_or_fails(user):
+    done = append_beside_rank_0(user, 70)
+    is_whole = set(user.read("log").split()) == {"0", "1" * (70 << 20), "1" * 2997}
+    assert (done.status, "a long append to log" in done.err) == (int(not is_whole), not is_whole)
 
 
 def test_a_map_is_right_or_names_its_file(user):
@@ -180,38 +234,81 @@ def test_a_map_is_right_or_names_its_file(user):
     user.sh(f"{line} read 'echo more >>table'", status=1, err="had mapped table")
 
 
-def test_her_ignored_files_and_secrets_are_not_served(user):
-    user.write(".pvmignore", "private\nresults/\n*.log\n")
-    for name in "private", "results/old", "run.log", ".env", ".git/config":
+@pytest.fixture
+def keeper(user):
+    """She has files that other hosts do not get."""
+    user.write(".pvmignore", "private*\nresults/\n*.log\nout/*.dat\n")
+    for name in "private", "results/old", "run.log", "sum.log", "out/1.dat", ".env", ".git/config":
         user.write(name, "hers\n")
-    script(user, """
-        turn 0 'echo new >results/new'
-        turn 1 'ls -A . results | grep -v turn | xargs; cat private results/*; echo again >run.log
-                cat run.log results/old' 2>/dev/null""")
-    user.sh(f"{SHARE} {FROM_HOME} ./job", ".: .pvmignore job results results: new\nnew\nagain\n")
-    script(user, "turn 1 'cat .env 2>&-'")
-    user.sh(f"{SHARE} {FROM_HOME} ./job", "", status=1, err=".env")
-    script(user, "turn 1 'echo lost >.env'")
-    user.sh(f"{SHARE} {FROM_HOME} ./job", status=1, err="could not make .env")
-    assert user.read(".env") == "hers\n"
+    write(user.home / "mesh/.netrc", "hers\n")
+    (user.folder / "mesh").symlink_to("../mesh")
+    return user
 
 
-def test_an_ignored_file_is_not_continued(user):
-    user.write(".pvmignore", "*.log\n")
-    user.write("sum.log", "old\n")
-    script(user, "turn 1 'rm -f sum.log; echo new >>sum.log; :'")
-    user.sh(f"{SHARE} {FROM_HOME} ./job", status=1, err="could not make sum.log")
-    assert user.read("sum.log") == "old\n"
+def test_all_ranks_see_the_names_of_her_ignored_files(keeper):
+    script(keeper, """
+        names() { find . ! -name '.turn*' -printf '%p %s\\n' | sort; }
+        turn 0 'echo "$(names)" >~/names; cp ~/names .turn-names'
+        turn 1 'names | cmp - .turn-names; rm -rf out/*.dat results; echo more >>sum.log
+                mv run.log old.log'""")
+    keeper.sh(f"{SHARE} {FROM_HOME} ./job && ls . out | xargs && cat sum.log",
+              ".: job mesh old.log out private sum.log out:\nhers\nmore\n", err="")
+
+
+def test_all_ranks_read_what_the_run_writes_under_ignored_names(keeper):
+    keeper.write("module.py", "print(7)\n")
+    keeper.sh("env -u PYTHONDONTWRITEBYTECODE python3 -c 'import module'", "7\n")
+    script(keeper, """
+        turn 0 'echo 1 >results/new; echo 2 >run.log; mkdir t; echo 3 >t/a.log; mv t u'
+        turn 1 'echo 4 >sum.log; echo 5 >t; mv t out/1.dat; mkdir v; echo 6 >v/.env'
+        turn 2 'cat results/new run.log u/a.log sum.log out/1.dat v/.env
+                python3 -c "import module"'""")
+    keeper.sh(f"{SHARE} --host localhost,north,south ./job | xargs", "1 2 3 4 5 6 7\n", err="")
+
+
+@pytest.mark.parametrize("command, fault", [
+    ("cat results/*", "read results/old, because other hosts do not get your results;"),
+    ("echo more >>sum.log; cat sum.log", "read sum.log"),
+    ("mv out new; cat new/1.dat", "change out, because other hosts do not get your out/1.dat"),
+    ("cat .env", "add the line !.env"),
+    ("cat mesh/.netrc", "read mesh/.netrc"),
+    ("echo lost >.env", "change .env"),
+    *(pytest.param(*case, marks=full) for case in [
+        ("ln private public; cat public", "change private"),
+        ("exec 3<private; rm private; cat <&3", "read private"),
+        ("mv private private2; cat private2", "read private2"),
+        ("echo lost >t; mv t .env", "change .env"),
+        ("rm -r .git", "change .git/config")])])
+def test_her_ignored_contents_and_secrets_are_not_served(keeper, command, fault):
+    script(keeper, f"turn 1 '{command}; :' 2>/dev/null")
+    keeper.sh(f"{SHARE} {FROM_HOME} ./job", "", status=1, err=fault)
+    assert keeper.read(".env") == keeper.read(".git/config") == "hers\n"
+
+
+@full
+def test_the_remedies_for_an_ignored_file_work(keeper):
+    script(keeper, "turn 1 'cat results/old .env; :' 2>/dev/null")
+    keeper.sh(f"{SHARE} {FROM_HOME} --per-host results --per-host .env ./job", "")
+    keeper.sh(f"rm .turn*; printf '!results\\n!.env\\n' >>.pvmignore; {SHARE} {FROM_HOME} ./job",
+              "hers\nhers\n")
+
+
+@pytest.mark.parametrize("edit", [pytest.param("echo edit >>private", marks=full),
+                                  "echo edit >saved; mv saved private"])
+def test_her_own_edit_during_the_run_is_not_served(keeper, hosts, edit):
+    run = begin_paused(keeper, hosts, FROM_HOME, "turn 1 'cat private; :' 2>/dev/null")
+    keeper.sh(edit)
+    (hosts["south"].home / ".go").touch()
+    keeper.end(run, "", status=1, err="could not read private")
 
 
 @LAYOUTS
 def test_links_lead_where_they_do_on_one_computer(user, layout):
     write(user.home / "mesh/points", "1 2 3\n")
-    write(user.home / "mesh/.netrc", "password\n")
     user.sh("ln -s ../mesh mesh")
     script(user, """
         turn 0 'echo a >a; ln -s $PWD/a to-a'
-        turn 1 'cat to-a mesh/points; ls -A mesh/; echo b >b; ln -s $PWD/b to-b; rm -r mesh'
+        turn 1 'cat to-a mesh/points; ls mesh/; echo b >b; ln -s $PWD/b to-b; rm -r mesh'
         turn 0 'cat to-b >seen'""")
     user.sh(f"{SHARE} {layout} ./job && cat seen to-b ../mesh/points",
             "a\n1 2 3\npoints\nb\nb\n1 2 3\n")
@@ -271,12 +368,27 @@ def test_a_host_without_fuse_refuses(user, hosts):
 
 # ---- failures ----
 
-def test_a_full_disk_fails_the_run(user, hosts):
+FILLERS = {"write": "dd if=/dev/zero of=big bs=1M count=3; rm big",
+           "fclose": "seq 1000000 >big; rm big",
+           "exit": "fallocate -l $(($(stat -f -c %a*%S .))) room; ./forget"}
+
+
+@pytest.mark.parametrize("rank, filler", [(1, "write"), (0, "write"), (0, "fclose"), (0, "exit")])
+def test_a_full_disk_fails_the_run(user, rank, filler):
     (user.folder / "small").mkdir()
-    enter = fakessh.in_namespaces("m", "mount -t tmpfs -o size=2m none small; cp job small")
-    script(user, "turn 1 'head -c 5000000 /dev/zero >big 2>&-; rm big'")
+    user.write("forget.c", '#include <stdio.h>\nint main(void) { fputs("1", fopen("big", "w")); }')
+    enter = fakessh.in_namespaces("m", "mount -t tmpfs -o size=2m none small; cp job small; "
+                                       "cc forget.c -o small/forget")
+    script(user, f"turn {rank} '{FILLERS[filler]}' 2>/dev/null")
     user.sh(shlex.join([*enter, "sh", "-c", f"cd small && {SHARE} {FROM_HOME} ./job"]), status=1,
-            err="could not write big: No space left")
+            err="could not write big")
+
+
+def test_a_full_disk_under_the_served_copy_fails_the_run(user):
+    fill = fakessh.in_namespaces("m", "mkdir small; mount -t tmpfs -o size=64k none small")
+    fill += ["sh", "-c", "seq 100000 >small/big"]
+    script(user, f"[ $rank != 0 ] || {shlex.join(fill)} 2>/dev/null; :")
+    user.sh(f"{SHARE} {FROM_COPY} ./job", status=1, err="on north could not write small/big")
 
 
 def begin_paused(user, hosts, options, then):

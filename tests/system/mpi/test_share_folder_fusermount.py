@@ -25,7 +25,9 @@ NO_NAMESPACE = """
     }
 """
 JOB = """#!/bin/sh
-echo $OMPI_COMM_WORLD_RANK | tee -a log >$OMPI_COMM_WORLD_RANK.own
+rank=$OMPI_COMM_WORLD_RANK
+mkdir new$rank; echo $rank | tee -a log >new$rank/a.own
+mv new$rank/a.own new$rank/b.own; mv new$rank out$rank
 until [ $(wc -l <log) = 2 ]; do sleep 0.02; done
 """
 
@@ -57,7 +59,7 @@ def test_it_works_and_a_kill_leaves_no_mount(build):
         machine.start()
         machine.add("south")
         done = machine.run(bash(f"echo {shlex.quote(JOB)} >job; {SHARE} --per-host '*.own' sh job "
-                                "&& sort log && cat *.own"))
+                                "&& sort log && cat out*/b.own"))
         assert (done.status, done.out) == (0, "0\n1\n" * 2), done
         assert not has_mount()
         run = machine.popen(bash(f"{SHARE} sh -c 'echo ready; exec sleep 1000'"))

@@ -17,8 +17,8 @@
 static bool meet_server(struct mount *mount, struct strbuf *error)
 {
     char *const *words = mount->words;
-    char *argv[] = {DIRECTORY_SERVER_OPTION, words[MOUNT_ROOT], words[MOUNT_SINCE],
-                    words[MOUNT_PER_HOST], nullptr};
+    char *argv[] = {DIRECTORY_SERVER_OPTION, words[MOUNT_ROOT],     words[MOUNT_SINCE],
+                    words[MOUNT_RECORD],     words[MOUNT_PER_HOST], nullptr};
     struct rd message = {};
     struct reply greeting;
     if (!peer_spawn_server(&mount->server, (int)strtol(words[MOUNT_ORIGIN], nullptr, 10), argv,
@@ -33,6 +33,26 @@ static bool meet_server(struct mount *mount, struct strbuf *error)
     return error->length == 0;
 }
 
+static void ask_to_follow(struct mount *mount)
+{
+    struct strbuf names = {};
+    moves_list_filled(&mount->own.scope, mount->own.nodes.root->pin, &names);
+    WORDS_EACH(name, &names)
+        calls_tell(mount, &(struct request){.verb = VERB_FOLLOW, .node = ROOT_NODE, .name = name});
+    strbuf_fini(&names);
+}
+
+static void take_moves(struct mount *mount, const struct reply *reply)
+{
+    struct strbuf pairs = {}, fault = {};
+    text_add_rest(&pairs, reply->data);
+    moves_repeat(&mount->own.scope, mount->own.nodes.root->pin, &pairs, &fault);
+    if (fault.length > 0)
+        holder_tell(FS_FAULT, "%s", fault.text);
+    strbuf_fini(&pairs);
+    strbuf_fini(&fault);
+}
+
 static void take_message(struct mount *mount, struct rd message)
 {
     struct reply reply;
@@ -40,6 +60,8 @@ static void take_message(struct mount *mount, struct rd message)
         mount->server.is_lost = true;
     else if (reply.outcome == OUTCOME_RECALL)
         contents_take_recall(mount, &reply);
+    else if (reply.outcome == OUTCOME_MOVED)
+        take_moves(mount, &reply);
     else
         calls_take_reply(mount, &reply);
 }
@@ -68,6 +90,7 @@ int directory_agent_main(char **words)
     list_init(&mount.calls);
     if (store_open(&mount.own, words, true, &error) &&
         directory_anchor_start(&anchor, &mount, &error) && meet_server(&mount, &error)) {
+        ask_to_follow(&mount);
         holder_tell(FS_SERVES, "%ld", anchor.has_namespace ? (long)anchor.pid : 0L);
         while (serve_once(&mount))
             continue;

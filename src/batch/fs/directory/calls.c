@@ -66,9 +66,10 @@ static void tell_fault(const struct call *call, const struct reply *reply)
     const bool is_full = reply->failure == ENOSPC || reply->failure == EDQUOT;
     if (reply->outcome == OUTCOME_HIDDEN)
         holder_tell(FS_FAULT,
-                    "could not make %s, because you have such a file that other hosts may not see; "
-                    "remove it, or add the line !%s to .pvmignore",
-                    reply->text, reply->text);
+                    "could not %s %s, because other hosts do not get your %s; add the line !%s to "
+                    ".pvmignore, or pass --per-host '%s' if they can do without it",
+                    call->request.verb == VERB_READ ? "read" : "change", reply->text,
+                    reply->other_text, reply->other_text, reply->other_text);
     else if (is_full)
         holder_tell(FS_FAULT, "could not write %s: %s; make room on %s", reply->text,
                     strerror(reply->failure), host);
@@ -165,7 +166,7 @@ void calls_send(struct call *call)
         const struct reply reply = store_serve(&mount->own, &call->request);
         settle(call, &reply);
     } else if ((mount->is_silent || mount->server.is_lost) && is_of_holder(call)) {
-        abandon(call, EIO);
+        abandon(call, mount->server.is_lost ? EIO : ETIMEDOUT);
     } else {
         call->state = CALL_SENT;
         call->request.number = ++mount->last_number;
@@ -189,7 +190,7 @@ static void review_call(struct call *call, uint64_t now)
                     mount->words[MOUNT_HOST]);
     if (age_us >= HOLDER_PATIENCE_US && is_of_holder(call)) {
         mount->is_silent = true;
-        abandon(call, EIO);
+        abandon(call, ETIMEDOUT);
     } else if ((awaits_lock && fuse_req_interrupted(call->fuse)) ||
                (age_us >= LOOK_US && session_is_abandoned(call->fuse))) {
         abandon(call, EINTR);

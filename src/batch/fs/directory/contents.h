@@ -9,7 +9,7 @@
 #ifndef FS_DIRECTORY_CONTENTS_H
 #define FS_DIRECTORY_CONTENTS_H
 
-#include "fs/directory/calls.h"
+#include "fs/directory/appends.h"
 
 /* Or an open directory, whose |bytes| are its listing. */
 struct open_file {
@@ -20,6 +20,7 @@ struct open_file {
     uint64_t next_offset, sequential_bytes;
     bool reads_ahead, has_end;
     bool is_mapped;
+    struct append append;
     uint64_t inode, mount_id; /* of served_find_mount(); the latter is 0 without a flock() */
     bool was_unlocked;        /* by what seemed its last close() */
 };

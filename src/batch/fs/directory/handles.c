@@ -86,9 +86,16 @@ static int read_bytes(struct handles *handles, struct handle *handle, const stru
     return 0;
 }
 
+/* Returns FLAG_IS_DIVIDED if the |length| bytes just appended do not follow the last ones. */
+static uint32_t note_append(struct handle *handle, ssize_t length)
+{
+    const off_t expected = handle->append_end + length;
+    handle->append_end = lseek(handle->fd, 0, SEEK_CUR);
+    return handle->append_end == expected ? 0 : FLAG_IS_DIVIDED;
+}
+
 /* After a short write the next one tells the cause. */
-static int write_bytes(const struct handle *handle, const struct request *request,
-                       struct reply *reply)
+static int write_bytes(struct handle *handle, const struct request *request, struct reply *reply)
 {
     for (struct rd rest = request->data; rd_left(&rest) > 0;) {
         const ssize_t written = request->flags & FLAG_APPENDS
@@ -97,6 +104,9 @@ static int write_bytes(const struct handle *handle, const struct request *reques
                                              (off_t)(request->offset + reply->size));
         if (written <= 0)
             return written < 0 ? errno : ENOSPC;
+        const uint32_t flags = request->flags & FLAG_APPENDS ? note_append(handle, written) : 0;
+        if (request->flags & FLAG_CONTINUES)
+            reply->flags |= flags;
         rd_bytes(&rest, (size_t)written);
         reply->size += (uint64_t)written;
     }

@@ -25,8 +25,7 @@ enum verb {
     VERB_LINK,    /* other_node: the file */
     VERB_UNLINK,
     VERB_RMDIR,
-    VERB_RENAME, /* other_node, other_name, mode: the flags of renameat2(2). It replies with the
-                    texts of OUTCOME_PER_HOST */
+    VERB_RENAME, /* other_node, other_name, mode: the flags of renameat2(2) */
     /* On the node itself. */
     VERB_FORGET, /* size: so many of its look-ups */
     VERB_STATUS,
@@ -34,12 +33,14 @@ enum verb {
     VERB_ACCESS,    /* mode */
     VERB_READ_LINK, /* it replies with the text, and FLAG_FROM_ROOT */
     VERB_LIST,      /* it replies with the entries, and with its name as the text */
-    VERB_SPACE,     /* it replies with the numbers of space_put() */
+    VERB_SPACE,     /* it replies with the numbers of space_put(), after any OUTCOME_MOVED */
+    VERB_FOLLOW,    /* name: the path of a directory in which the host has files of its own */
     VERB_SYNC_DIRECTORY,
     VERB_OPEN, /* a new handle, flags */
     /* On a |handle|. */
     VERB_READ,  /* offset, size, FLAG_LEASE */
-    VERB_WRITE, /* offset, data, FLAG_APPENDS. It replies with the size */
+    VERB_WRITE, /* offset, data, FLAG_APPENDS, FLAG_CONTINUES. It replies with the size, and
+                   perhaps with FLAG_IS_DIVIDED and the file's name as the text */
     VERB_SYNC,
     VERB_ALLOCATE, /* mode, offset, size */
     VERB_LEASE,    /* it replies with FLAG_LEASE, and with the file's name as the text */
@@ -70,7 +71,9 @@ enum message_flag {
     FLAG_SETS_ATIME = 1 << 11,
     FLAG_SETS_MTIME = 1 << 12,
     FLAG_SETS_ATIME_NOW = 1 << 13,
-    FLAG_SETS_MTIME_NOW = 1 << 14
+    FLAG_SETS_MTIME_NOW = 1 << 14,
+    FLAG_CONTINUES = 1 << 15, /* it belongs right behind the last append of its handle */
+    FLAG_IS_DIVIDED = 1 << 16 /* but another has come between */
 };
 
 struct request {
@@ -87,10 +90,11 @@ enum outcome {
     OUTCOME_DONE,     /* also unasked, as the server's first message */
     OUTCOME_FAILED,   /* as on a local disk. In that first message the text says why */
     OUTCOME_FAULT,    /* the same, but data are lost or missing. The text names the file */
-    OUTCOME_HIDDEN,   /* the same, since the request needs a file that the server does not show */
+    OUTCOME_HIDDEN,   /* the same, by fs/directory/scope.h. The texts name the file and the cause */
     OUTCOME_BUSY,     /* a lease or a lock is in the way, so ask again */
     OUTCOME_PER_HOST, /* the names are the host's own. The texts name their directories */
     OUTCOME_RECALL,   /* unasked: send VERB_END_LEASE. |node| is the handle; the text its name */
+    OUTCOME_MOVED,    /* unasked: the data are the pairs of fs/directory/moves.h */
     OUTCOMES
 };
 

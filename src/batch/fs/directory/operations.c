@@ -121,18 +121,6 @@ static void on_rmdir(fuse_req_t fuse, fuse_ino_t parent, const char *name)
     submit(fuse, (struct request){.verb = VERB_RMDIR, .node = parent, .name = name}, nullptr);
 }
 
-static bool finish_rename(struct call *call, const struct reply *reply)
-{
-    const bool has_followed = store_follow_rename(&call->mount->own, &call->request, reply);
-    if (!has_followed)
-        holder_tell(FS_FAULT,
-                    "could not take the files of --per-host along from %s to %s; pass a pattern "
-                    "that matches them in both, and rename to a name that is free",
-                    call->request.name, call->request.other_name);
-    fuse_reply_err(call->fuse, has_followed ? 0 : EIO);
-    return true;
-}
-
 static void on_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse_ino_t new_parent,
                       const char *new_name, unsigned flags)
 {
@@ -143,7 +131,7 @@ static void on_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
                             .other_node = new_parent,
                             .name = name,
                             .other_name = new_name},
-           finish_rename);
+           nullptr);
 }
 
 /* ---- status ---- */
@@ -348,16 +336,18 @@ static bool finish_write(struct call *call, const struct reply *reply)
 static void on_write(fuse_req_t fuse, fuse_ino_t node, const char *bytes, size_t length,
                      off_t offset, struct fuse_file_info *file)
 {
-    const struct mount *mount = fuse_req_userdata(fuse);
-    const struct open_file *opened = map_get(&mount->files, file->fh);
+    struct mount *mount = fuse_req_userdata(fuse);
+    struct open_file *opened = map_get(&mount->files, file->fh);
     if (opened && opened->was_unlocked)
         holder_tell(FS_FAULT, "wrote a file whose flock() had ended, since no process seemed "
                               "to have it open; run on one host");
     struct request request = on_handle(VERB_WRITE, node, file);
-    request.flags = file->flags & O_APPEND && !(node & PER_HOST_NODES) ? FLAG_APPENDS : 0;
     request.offset = (uint64_t)offset;
     request.data = rd_init(bytes, length);
-    submit(fuse, request, finish_write);
+    if (opened && file->flags & O_APPEND)
+        appends_write(mount, fuse, &opened->append, request);
+    else
+        submit(fuse, request, finish_write);
 }
 
 static void on_fsync(fuse_req_t fuse, fuse_ino_t node, int only_data, struct fuse_file_info *file)
@@ -393,6 +383,9 @@ static void on_release(fuse_req_t fuse, fuse_ino_t node, struct fuse_file_info *
 {
     struct mount *mount = fuse_req_userdata(fuse);
     const struct request request = on_handle(VERB_RELEASE, node, file);
+    struct open_file *opened = map_get(&mount->files, file->fh);
+    if (opened)
+        appends_end(mount, &opened->append, request);
     contents_close(mount, file->fh);
     calls_send(calls_make(mount, nullptr, &request, nullptr));
     fuse_reply_err(fuse, 0);

@@ -1,32 +1,35 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Ranks on the serving host bypass the server, so only a file's times tell that the run has
- * written it. */
+/* A file's times do not tell a rank's write from the user's own edit, but the record does. Only
+ * without one, as under --per-host '*', every new file counts as the run's. */
 #include "fs/directory/scope.h"
 
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/ignore.h"
-#include "os/inventory.h"
 #include "run/options/per_host.h"
+#include "run/protocol/shared_mount.h"
 #include "run/util/tree.h"
 #include "system/file.h"
 #include "system/folder_mark.h"
+#include "system/open_hook.h"
 #include "system/served_file.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-bool scope_open(struct scope *scope, const char *root, const char *since, const char *per_host,
+bool scope_open(struct scope *scope, const char *root, char *const *words, bool is_per_host,
                 struct strbuf *error)
 {
-    const char *home = getenv("HOME");
+    const char *home = getenv("HOME"), *per_host = words[MOUNT_PER_HOST];
     scope->root = root;
-    scope->since_us = strtoull(since, nullptr, 10);
+    scope->since_us = is_per_host ? 0 : strtoull(words[MOUNT_SINCE], nullptr, 10);
     scope->opened_us = clock_wall_us();
     if (!home || !realpath(home, scope->home))
         *scope->home = '\0';
     for (const char *end; (end = strchr(per_host, *FOLDER_SEPARATOR)); per_host = end + 1)
         text_addf(&scope->per_host, "%.*s%c", (int)(end - per_host), per_host, 0);
+    if (scope->since_us)
+        (void)watch_join(&scope->watch, words[MOUNT_RECORD]);
     ssh_keys_load(&scope->keys);
     const char *problem = scope->since_us ? ignore_read(&scope->ignored, root) : nullptr;
     need_memory(!scope->keys.failed && !scope->ignored.failed);
@@ -52,7 +55,6 @@ void scope_locate(const struct scope *scope, int fd, struct location *location)
 {
     const char *path = location->path, *link = nullptr;
     served_locate(fd, location->path, sizeof(location->path));
-    location->is_ignored = false;
     if (path_lies_in(path, scope->root)) {
         str_copy(location->name, sizeof(location->name), rest_below(path, scope->root));
         return;
@@ -65,23 +67,10 @@ void scope_locate(const struct scope *scope, int fd, struct location *location)
     }
 }
 
-void scope_enter(const struct scope *scope, int fd, struct location *directory)
-{
-    char path[PATH_BYTES], name[PATH_BYTES];
-    scope_locate(scope, fd, directory);
-    for (const char *end = directory->name; scope->since_us && *end && !directory->is_ignored;) {
-        end += 1 + strcspn(end + 1, "/");
-        path_format(name, "%.*s", (int)(end - directory->name), directory->name);
-        directory->is_ignored = ignore_matches(&scope->ignored, join(path, scope->root, name), name,
-                                               true);
-    }
-}
-
 void scope_locate_entry(const struct location *directory, const char *name, struct location *entry)
 {
     join(entry->path, directory->path, name);
     join(entry->name, directory->name, name);
-    entry->is_ignored = directory->is_ignored;
 }
 
 bool scope_is_per_host(const struct scope *scope, const struct location *location)
@@ -89,36 +78,163 @@ bool scope_is_per_host(const struct scope *scope, const struct location *locatio
     return *location->name && per_host_matches(&scope->per_host, location->name);
 }
 
-/* ---- hidden files ---- */
+/* ---- what the run has made ---- */
 
-static bool is_hidden_in_home(const struct scope *scope, const char *path)
+bool scope_is_new(const struct scope *scope, const char *path, const struct stat *status)
 {
-    const char *name = program_last_name(path);
+    return file_birth_us(path, status) >= (scope->since_us ? scope->since_us : scope->opened_us);
+}
+
+static const char *recorded_name(const struct scope *scope, const char *real)
+{
+    return path_lies_in(real, scope->root) ? rest_below(real, scope->root) : real;
+}
+
+static void note(struct scope *scope, const struct location *entry, enum open_event event)
+{
+    if (scope->watch.record)
+        open_hook_note(scope->watch.record, scope->watch.path, recorded_name(scope, entry->path),
+                       event);
+}
+
+void scope_note_made(struct scope *scope, const struct location *entry)
+{
+    note(scope, entry, OPEN_CREATES);
+}
+
+void scope_note_moved(struct scope *scope, const struct location *entry)
+{
+    note(scope, entry, OPEN_REPLACES);
+}
+
+/* True if the run has renamed something to |name|, or to a directory above it. It cuts |name|. */
+static bool was_moved(const struct open_record *record, char *name)
+{
+    for (char *end = name + strlen(name); end; end = strrchr(name, '/')) {
+        *end = '\0';
+        const struct open_entry *entry = open_record_lookup(record, name);
+        if (entry && entry->flags & OPEN_HAS_REPLACED)
+            return true;
+    }
+    return false;
+}
+
+static bool is_of_run(const struct scope *scope, const char *path)
+{
+    const struct open_record *record = scope->watch.record;
+    char real[PATH_BYTES], name[PATH_BYTES];
+    struct stat status;
+    const bool exists = realpath(path, real) && stat(real, &status) == 0;
+    const bool is_new = exists && scope_is_new(scope, real, &status);
+    if (!record)
+        return is_new;
+    str_copy(name, sizeof(name), recorded_name(scope, exists ? real : path));
+    const struct open_entry *entry = open_record_lookup(record, name);
+    const uint32_t flags = entry ? entry->flags : 0;
+    const bool was_empty = flags & OPEN_EXISTED && entry->first.size_bytes == 0;
+    return flags & OPEN_HAS_CREATED || (was_empty && flags & OPEN_HAS_OVERWRITTEN) ||
+           (is_new && was_moved(record, name));
+}
+
+/* ---- what is withheld ---- */
+
+bool scope_omits(const struct scope *scope, const struct location *entry, const struct stat *status)
+{
+    const char *path = entry->path, *name = program_last_name(path);
     return *name == '.' && *scope->home && path_lies_in(path, scope->home) &&
-           rest_below(path, scope->home) == name;
+           rest_below(path, scope->home) == name && !scope_is_new(scope, path, status);
+}
+
+/* Directories above |name| are not looked at. */
+static enum sight judge_part(const struct scope *scope, const char *path, const char *name,
+                             bool is_directory)
+{
+    const enum ignore_reason reason = ignore_reason(&scope->ignored, path, name, is_directory);
+    if (!reason || str_equal(program_last_name(name), IGNORE_PYTHON_CACHE))
+        return SIGHT_SHOWN;
+    return reason > IGNORE_AS_CACHE || ignore_is_secret(path, is_directory) ? SIGHT_PROTECTED
+                                                                            : SIGHT_WITHHELD;
+}
+
+/* What the run has made is shown even in a directory that is not. */
+static enum sight judge_parts(const struct scope *scope, const char *name, bool is_directory,
+                              char cause[PATH_BYTES])
+{
+    char part[PATH_BYTES], path[PATH_BYTES];
+    enum sight sight = SIGHT_SHOWN;
+    for (const char *end = name; *end;) {
+        end += 1 + strcspn(end + 1, "/");
+        path_format(part, "%.*s", (int)(end - name), name);
+        const enum sight its = judge_part(scope, join(path, scope->root, part), part,
+                                          *end || is_directory);
+        if (its > sight)
+            str_copy(cause, PATH_BYTES, part);
+        sight = MAX_OF(sight, its);
+        if (sight && is_of_run(scope, path))
+            sight = SIGHT_SHOWN;
+    }
+    return sight;
+}
+
+/* Python reads its cache in place of a module, so that has the same contents. */
+static const char *source_of(const char *name, char source[PATH_BYTES])
+{
+    const char *last = program_last_name(name), *cache = strstr(name, IGNORE_PYTHON_CACHE "/");
+    if (!cache || cache + sizeof(IGNORE_PYTHON_CACHE) != last)
+        return name;
+    return path_format(source, "%.*s%.*s.py", (int)(cache - name), name, (int)strcspn(last, "."),
+                       last);
 }
 
 enum sight scope_judge(const struct scope *scope, const struct location *entry,
-                       const struct stat *status)
+                       const struct stat *status, char cause[PATH_BYTES])
 {
-    const bool is_directory = S_ISDIR(status->st_mode);
-    if ((!scope->since_us && path_lies_in(entry->path, scope->root)) ||
-        map_get_flags(&scope->made, inode_key(status)))
+    static const char removed[] = " (deleted)"; /* the kernel adds this to the path */
+    char name[PATH_BYTES], source[PATH_BYTES];
+    size_t length = strlen(entry->name);
+    if (!scope->since_us && path_lies_in(entry->path, scope->root))
         return SIGHT_SHOWN;
-    const enum ignore_reason reason = ignore_reason(&scope->ignored, entry->path, entry->name,
-                                                    is_directory);
-    const bool is_left_out = reason || entry->is_ignored;
-    if (ssh_keys_include(&scope->keys, entry->path, status) ||
-        (is_left_out && ignore_is_secret(entry->path, is_directory)))
-        return SIGHT_DENIED;
-    if (reason == IGNORE_AS_VERSION_CONTROL || reason == IGNORE_AS_ENVIRONMENT ||
-        is_hidden_in_home(scope, entry->path)) {
-        const uint64_t since_us = scope->since_us ? scope->since_us : scope->opened_us;
-        return file_birth_us(entry->path, status) >= since_us ? SIGHT_SHOWN : SIGHT_DENIED;
-    }
-    if (!is_left_out || file_ctime_ns(status) / NS_PER_US >= scope->since_us)
-        return SIGHT_SHOWN;
-    return is_directory ? SIGHT_UNLISTED : SIGHT_IGNORED;
+    if (status->st_nlink == 0 && length > strlen(removed) &&
+        str_equal(entry->name + length - strlen(removed), removed))
+        length -= strlen(removed);
+    path_format(name, "%.*s", (int)length, entry->name);
+    if (!ssh_keys_include(&scope->keys, entry->path, status))
+        return judge_parts(scope, source_of(name, source), S_ISDIR(status->st_mode), cause);
+    str_copy(cause, PATH_BYTES, name);
+    return SIGHT_PROTECTED;
+}
+
+struct move {
+    const struct scope *scope;
+    const struct location *from, *to;
+    char *cause;
+    enum sight sight;
+};
+
+/* A new file counts as the run's once it has been renamed. */
+static void judge_moved(void *context, const char *path, const char *name,
+                        const struct stat *status)
+{
+    struct move *move = context;
+    struct location from, to;
+    if (move->sight || !S_ISREG(status->st_mode) || status->st_size == 0)
+        return;
+    scope_locate_entry(move->from, rest_below(path, move->from->path), &from);
+    scope_locate_entry(move->to, rest_below(path, move->from->path), &to);
+    const enum sight sight = scope_judge(move->scope, &from, status, move->cause);
+    if (sight && (scope_is_new(move->scope, path, status) ||
+                  !judge_parts(move->scope, to.name, false, (char[PATH_BYTES]){})))
+        move->sight = sight;
+}
+
+enum sight scope_judge_move(const struct scope *scope, const struct location *from,
+                            const struct location *to, char cause[PATH_BYTES])
+{
+    struct move move = {scope, from, to, cause, SIGHT_SHOWN};
+    if ((scope->since_us || !path_lies_in(from->path, scope->root)) &&
+        !S_ISLNK(file_mode(from->path)))
+        tree_walk(from->path, judge_moved, &move, nullptr);
+    return move.sight;
 }
 
 /* ---- links ---- */

@@ -41,6 +41,10 @@ static void obey(struct server *server, struct rd message)
         return;
     }
     const struct reply reply = store_serve(&server->store, &request);
+    struct strbuf *pairs = &server->store.moves.pairs;
+    if (pairs->length > 0)
+        send_reply(server, &(struct reply){.outcome = OUTCOME_MOVED, .data = text_reader(pairs)});
+    text_cut(pairs, 0);
     if (request.number)
         send_reply(server, &reply);
 }

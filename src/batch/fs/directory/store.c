@@ -5,8 +5,8 @@
 #include "base/hash.h"
 #include "base/names.h"
 #include "os/inventory.h"
-#include "run/options/per_host.h"
 #include "run/protocol/shared_mount.h"
+#include "run/util/system.h"
 #include "system/descriptors.h"
 #include "system/served_file.h"
 
@@ -15,6 +15,8 @@
 #include <sys/statvfs.h>
 
 enum { FAILURE_HIDDEN = FAILURE_BUSY - 1, FAILURE_PER_HOST = FAILURE_BUSY - 2, MODE_BITS = 07777 };
+/* The record learns of a rank's rename a moment after other hosts can see that. */
+enum { RECORD_PATIENCE_US = 2 * US_PER_S };
 
 /* One request. */
 struct work {
@@ -30,10 +32,10 @@ bool store_open(struct store *store, char *const *words, bool is_per_host, struc
     const char *root = words[is_per_host ? MOUNT_PLACE : MOUNT_ROOT];
     store->is_per_host = is_per_host;
     store->handles.nodes = &store->nodes;
+    store->moves = (struct moves){.nodes = &store->nodes, .scope = &store->scope};
     umask(0); /* the kernel of the mount has applied the program's */
     if (nodes_open(&store->nodes, root, is_per_host ? PER_HOST_NODES : ROOT_NODE))
-        return scope_open(&store->scope, store->nodes.root_path,
-                          is_per_host ? "0" : words[MOUNT_SINCE], words[MOUNT_PER_HOST], error);
+        return scope_open(&store->scope, store->nodes.root_path, words, is_per_host, error);
     text_fail(error, "%s: %s; start again", root, strerror(errno));
     return false;
 }
@@ -62,6 +64,68 @@ static int reply_status(const struct work *work, int fd)
     return 0;
 }
 
+/* ---- what other hosts may do ---- */
+
+/* Sets the store's |file|. */
+static enum sight judge_file(struct store *store, int fd, struct stat *status)
+{
+    scope_locate(&store->scope, fd, &store->file);
+    return fstat(fd, status) < 0 ? SIGHT_SHOWN
+                                 : scope_judge(&store->scope, &store->file, status, store->cause);
+}
+
+/* A missing |name| is judged as its directory. */
+static enum sight judge_name(struct store *store, const struct node *directory, const char *name,
+                             const struct location *entry)
+{
+    struct stat status;
+    struct location above;
+    if (fstatat(directory->pin, name, &status, AT_SYMLINK_NOFOLLOW) < 0) {
+        scope_locate(&store->scope, directory->pin, &above);
+        return scope_judge(&store->scope, &above, &(struct stat){.st_mode = S_IFDIR}, store->cause);
+    }
+    if (!scope_omits(&store->scope, entry, &status))
+        return scope_judge(&store->scope, entry, &status, store->cause);
+    str_copy(store->cause, sizeof(store->cause), entry->name);
+    return SIGHT_PROTECTED;
+}
+
+/* Takes |fd| over. A program may open a file that it cannot read, since Fortran opens each so, and
+ * many programs only ask in this way whether it exists. */
+static int add_handle(const struct work *work, struct node *node, int fd)
+{
+    struct store *store = work->store;
+    const struct request *request = work->request;
+    struct stat status;
+    const bool is_shown = judge_file(store, fd, &status) == SIGHT_SHOWN;
+    const bool is_blank = !is_shown && status.st_size == 0 &&
+                          request->flags & (FLAG_WRITES | FLAG_TRUNCATES);
+    if (is_blank)
+        scope_note_made(&store->scope, &store->file);
+    const int failure = handles_add(&store->handles, request->handle, node, fd);
+    if (!failure && !is_shown && !is_blank)
+        ((struct handle *)map_get(&store->handles.open, request->handle))->withheld_us = now_us();
+    return failure;
+}
+
+/* For a file that was withheld at its opening. The run may have emptied it since. */
+static int read_withheld(const struct work *work, struct handle *handle)
+{
+    struct store *store = work->store;
+    struct stat status = {};
+    str_copy(store->cause, sizeof(store->cause), "file");
+    if (judge_file(store, handle->fd, &status) == SIGHT_SHOWN && status.st_nlink > 0) {
+        handle->withheld_us = 0;
+        return handles_serve(&store->handles, work->request, work->reply);
+    }
+    if (work->request->offset >= (uint64_t)status.st_size)
+        return 0;
+    return now_us() < handle->withheld_us + RECORD_PATIENCE_US &&
+                   scope_is_new(&store->scope, store->file.path, &status)
+               ? FAILURE_BUSY
+               : FAILURE_HIDDEN;
+}
+
 /* ---- names ---- */
 
 /* Takes the |pin| over, which may be the result of a failure. */
@@ -73,8 +137,8 @@ static int reply_entry(const struct work *work, int pin, bool is_new)
         fd_close(&pin);
         return errno;
     }
-    if (is_new && store->scope.since_us)
-        set_add(&store->scope.made, inode_key(&status));
+    if (is_new)
+        scope_note_made(&store->scope, &store->file);
     work->reply->node = nodes_add(&store->nodes, pin, &status)->number;
     work->reply->status = status;
     work->reply->status.st_ino = shown_inode(store, &status);
@@ -88,22 +152,12 @@ static int reply_made(const struct work *work, int result)
     return reply_entry(work, served_pin(work->node->pin, work->request->name), true);
 }
 
-/* A missing name counts as shown. */
-static enum sight judge_name(const struct store *store, const struct node *directory,
-                             const char *name, const struct location *entry)
-{
-    struct stat status;
-    return fstatat(directory->pin, name, &status, AT_SYMLINK_NOFOLLOW) < 0
-               ? SIGHT_SHOWN
-               : scope_judge(&store->scope, entry, &status);
-}
-
 static int look_up(const struct work *work)
 {
     struct stat status;
     int pin = served_pin(work->node->pin, work->request->name);
     if (pin >= 0 && fstat(pin, &status) == 0 &&
-        scope_judge(&work->store->scope, &work->store->file, &status) >= SIGHT_IGNORED) {
+        scope_omits(&work->store->scope, &work->store->file, &status)) {
         fd_close(&pin);
         return ENOENT;
     }
@@ -111,20 +165,13 @@ static int look_up(const struct work *work)
 }
 
 /* The mount's kernel has missed the name, but another host may have made it since. If that is no
- * plain file, ESTALE has the kernel look again. A program takes an ignored file for missing, and
- * may have tried to remove it, so it must not continue the old contents. */
+ * plain file, ESTALE has the kernel look again. */
 static int open_existing(const struct work *work, int *fd)
 {
     const struct request *request = work->request;
     struct stat status;
     if (fstatat(work->node->pin, request->name, &status, AT_SYMLINK_NOFOLLOW) < 0)
         return errno == ENOENT ? FAILURE_BUSY : errno;
-    const bool keeps_contents = status.st_size > 0 && !(request->flags & FLAG_TRUNCATES);
-    const enum sight sight = scope_judge(&work->store->scope, &work->store->file, &status);
-    if (sight == SIGHT_DENIED ||
-        (sight == SIGHT_IGNORED &&
-         (keeps_contents || request->flags & FLAG_EXCLUDES || !S_ISREG(status.st_mode))))
-        return FAILURE_HIDDEN;
     if (request->flags & FLAG_EXCLUDES)
         return EEXIST;
     if (!S_ISREG(status.st_mode))
@@ -145,8 +192,7 @@ static int create_file(const struct work *work)
     if (!failure)
         failure = reply_entry(work, served_pin_again(fd), is_new);
     if (!failure)
-        return handles_add(&store->handles, request->handle,
-                           nodes_get(&store->nodes, work->reply->node), fd);
+        return add_handle(work, nodes_get(&store->nodes, work->reply->node), fd);
     fd_close(&fd);
     return failure;
 }
@@ -170,25 +216,51 @@ static int make_symlink(const struct work *work)
     return reply_made(work, symlinkat(target, work->node->pin, request->name));
 }
 
+/* A link or rename must not give withheld contents a name under which they are shown. */
 static int make_link(const struct work *work)
 {
+    struct store *store = work->store;
     char way[SERVED_WAY_BYTES];
+    struct stat status;
+    store->other_file = store->file;
+    const enum sight sight = judge_file(store, work->other->pin, &status);
+    if (sight == SIGHT_PROTECTED ||
+        scope_judge_move(&store->scope, &store->file, &store->other_file, store->cause))
+        return FAILURE_HIDDEN;
     if (linkat(AT_FDCWD, served_way(work->other->pin, way), work->node->pin, work->request->name,
                AT_SYMLINK_FOLLOW) < 0)
         return errno;
-    return reply_entry(work, served_pin_again(work->other->pin), false);
+    store->file = store->other_file;
+    return reply_entry(work, served_pin_again(work->other->pin), sight == SIGHT_SHOWN);
 }
 
 static int rename_file(const struct work *work)
 {
     const struct request *request = work->request;
     struct store *store = work->store;
-    scope_locate_entry(&store->other_directory, request->other_name, &store->file);
-    if (judge_name(store, work->other, request->other_name, &store->file) == SIGHT_DENIED)
+    struct scope *scope = &store->scope;
+    const bool exchanges = request->mode & SERVED_RENAME_EXCHANGE;
+    struct stat status;
+    const bool is_shown_file = fstatat(work->node->pin, request->name, &status,
+                                       AT_SYMLINK_NOFOLLOW) == 0 &&
+                               S_ISREG(status.st_mode) &&
+                               scope_judge(scope, &store->file, &status, store->cause) ==
+                                   SIGHT_SHOWN;
+    if (judge_name(store, work->other, request->other_name, &store->other_file) ==
+            SIGHT_PROTECTED ||
+        (exchanges && scope_judge_move(scope, &store->other_file, &store->file, store->cause))) {
+        store->file = store->other_file;
         return FAILURE_HIDDEN;
-    work->reply->text = store->directory.name;
-    return failure_of(served_rename(work->node->pin, request->name, work->other->pin,
-                                    request->other_name, request->mode));
+    }
+    if (scope_judge_move(scope, &store->file, &store->other_file, store->cause))
+        return FAILURE_HIDDEN;
+    if (served_rename(work->node->pin, request->name, work->other->pin, request->other_name,
+                      request->mode) < 0)
+        return failure_of(-1);
+    (is_shown_file ? scope_note_made : scope_note_moved)(scope, &store->other_file);
+    if (exchanges)
+        scope_note_moved(scope, &store->file);
+    return 0;
 }
 
 /* Sets the locations. A rename between the two disks fails as it does between any others. */
@@ -199,17 +271,23 @@ static int locate_names(const struct work *work)
     const struct scope *scope = &store->scope;
     bool is_other_per_host = false;
     if (request->verb == VERB_RENAME) {
-        scope_enter(scope, work->other->pin, &store->other_directory);
-        scope_locate_entry(&store->other_directory, request->other_name, &store->file);
-        is_other_per_host = scope_is_per_host(scope, &store->file);
+        scope_locate(scope, work->other->pin, &store->other_directory);
+        scope_locate_entry(&store->other_directory, request->other_name, &store->other_file);
+        is_other_per_host = scope_is_per_host(scope, &store->other_file);
         work->reply->other_text = store->other_directory.name;
     }
-    scope_enter(scope, work->node->pin, &store->directory);
+    scope_locate(scope, work->node->pin, &store->directory);
     scope_locate_entry(&store->directory, request->name, &store->file);
     const bool is_per_host = scope_is_per_host(scope, &store->file);
     if (request->verb == VERB_RENAME && is_per_host != is_other_per_host)
         return EXDEV;
-    return is_per_host && !store->is_per_host ? FAILURE_PER_HOST : 0;
+    if (!is_per_host || store->is_per_host)
+        return 0;
+    moves_use(&store->moves, work->node, store->directory.name,
+              request->verb >= VERB_CREATE && request->verb <= VERB_LINK);
+    if (request->verb == VERB_RENAME)
+        moves_use(&store->moves, work->other, store->other_directory.name, true);
+    return FAILURE_PER_HOST;
 }
 
 static int serve_target(const struct work *work)
@@ -238,11 +316,13 @@ static int serve_name(struct work *work)
     const int failure = locate_names(work);
     if (failure)
         return failure;
-    if (verb == VERB_LOOKUP || verb == VERB_CREATE)
-        return verb == VERB_LOOKUP ? look_up(work) : create_file(work);
-    if (judge_name(store, work->node, request->name, &store->file) >= SIGHT_IGNORED)
+    if (verb == VERB_LOOKUP)
+        return look_up(work);
+    if (judge_name(store, work->node, request->name, &store->file) == SIGHT_PROTECTED)
         return FAILURE_HIDDEN;
     switch (verb) {
+    case VERB_CREATE:
+        return create_file(work);
     case VERB_MAKE:
         return make_node(work);
     case VERB_SYMLINK:
@@ -264,9 +344,11 @@ static int open_file(const struct work *work)
     const struct request *request = work->request;
     if (!S_ISREG(work->node->kind))
         return EINVAL;
+    if (request->flags & (FLAG_WRITES | FLAG_TRUNCATES) &&
+        judge_file(work->store, work->node->pin, &(struct stat){}) == SIGHT_PROTECTED)
+        return FAILURE_HIDDEN;
     const int fd = open(work->way, handles_open_flags(request->flags));
-    return fd < 0 ? failure_of(fd)
-                  : handles_add(&work->store->handles, request->handle, work->node, fd);
+    return fd < 0 ? failure_of(fd) : add_handle(work, work->node, fd);
 }
 
 /* truncate() would wait for a lease. */
@@ -298,9 +380,14 @@ static int change_status(const struct work *work)
     const struct timespec times[] = {
         choose_time(request->times[0], flags & FLAG_SETS_ATIME, flags & FLAG_SETS_ATIME_NOW),
         choose_time(request->times[1], flags & FLAG_SETS_MTIME, flags & FLAG_SETS_MTIME_NOW)};
+    const enum sight sight = judge_file(work->store, work->node->pin, &(struct stat){});
+    if (sight == SIGHT_PROTECTED)
+        return FAILURE_HIDDEN;
     const int failure = flags & FLAG_SETS_SIZE ? change_size(work) : 0;
     if (failure)
         return failure;
+    if (sight == SIGHT_WITHHELD && flags & FLAG_SETS_SIZE && request->size == 0)
+        scope_note_made(&work->store->scope, &work->store->file);
     if ((flags & FLAG_SETS_MODE && chmod(work->way, request->mode & MODE_BITS) < 0) ||
         utimensat(AT_FDCWD, work->way, times, 0) < 0)
         return errno;
@@ -336,7 +423,7 @@ static void list_entry(const struct work *work, const struct dirent *entry)
     if (fstatat(work->node->pin, entry->d_name, &status, AT_SYMLINK_NOFOLLOW) < 0 &&
         errno == ENOENT)
         return;
-    if (is_dot || scope_judge(&store->scope, &store->file, &status) == SIGHT_SHOWN)
+    if (is_dot || !scope_omits(&store->scope, &store->file, &status))
         listed_put(&store->data, &(struct listed){entry->d_name, shown_inode(store, &status),
                                                   status.st_mode & S_IFMT});
 }
@@ -347,7 +434,8 @@ static int list_directory(const struct work *work)
     DIR *stream = opendir(work->way);
     if (!stream)
         return errno;
-    scope_enter(&store->scope, work->node->pin, &store->directory);
+    scope_locate(&store->scope, work->node->pin, &store->directory);
+    moves_use(&store->moves, work->node, store->directory.name, false);
     const struct dirent *entry;
     while (errno = 0, (entry = readdir(stream)))
         list_entry(work, entry);
@@ -361,10 +449,26 @@ static int list_directory(const struct work *work)
 static int measure_space(const struct work *work)
 {
     struct statvfs space;
+    moves_find(&work->store->moves);
     if (statvfs(work->way, &space) < 0)
         return errno;
     space_put(&work->store->data, &space);
     work->reply->data = written_reader(&work->store->data);
+    return 0;
+}
+
+/* A name that leads through a link is not the one that later requests have. */
+static int follow_directory(const struct work *work)
+{
+    struct store *store = work->store;
+    const char *name = work->request->name;
+    struct node *node = nodes_get(&store->nodes, store_find_directory(store, name, false));
+    if (!node)
+        return errno;
+    scope_locate(&store->scope, node->pin, &store->directory);
+    if (str_equal(store->directory.name, name))
+        moves_use(&store->moves, node, name, true);
+    nodes_forget(&store->nodes, node->number, 1);
     return 0;
 }
 
@@ -389,6 +493,8 @@ static int serve_node(const struct work *work)
         return list_directory(work);
     case VERB_SPACE:
         return measure_space(work);
+    case VERB_FOLLOW:
+        return follow_directory(work);
     case VERB_SYNC_DIRECTORY:
         return sync_directory(work);
     case VERB_OPEN:
@@ -408,7 +514,9 @@ static int serve_request(struct work *work)
         nodes_forget(&store->nodes, request->node, request->size);
         return 0;
     }
-    const struct handle *handle = map_get(&store->handles.open, request->handle);
+    struct handle *handle = map_get(&store->handles.open, request->handle);
+    if (request->verb == VERB_READ && handle && handle->withheld_us)
+        return read_withheld(work, handle);
     if (request->verb == VERB_FLOCK && handle)
         (void)reply_status(work, handle->fd);
     if (request->verb >= FIRST_HANDLE_VERB)
@@ -455,12 +563,14 @@ struct reply store_serve(struct store *store, const struct request *request)
         reply = (struct reply){.number = request->number,
                                .outcome = OUTCOME_HIDDEN,
                                .failure = EACCES,
-                               .text = store->file.name};
+                               .text = store->file.name,
+                               .other_text = store->cause};
     } else if (failure) {
         reply.outcome = is_fault(request->verb, failure) ? OUTCOME_FAULT : OUTCOME_FAILED;
         reply.failure = failure;
     }
-    if (reply.outcome == OUTCOME_FAULT || request->verb == VERB_LEASE)
+    if (reply.outcome == OUTCOME_FAULT || request->verb == VERB_LEASE ||
+        reply.flags & FLAG_IS_DIVIDED)
         reply.text = name_file(store, request);
     return reply;
 }
@@ -490,51 +600,4 @@ uint64_t store_find_directory(struct store *store, const char *name, bool may_ma
         return nodes_add(&store->nodes, pin, &status)->number;
     fd_close(&pin);
     return 0;
-}
-
-/* ---- renames of shared directories ---- */
-
-static bool has_directory(const struct store *store, const char *name)
-{
-    struct stat status;
-    return fstatat(store->nodes.root->pin, name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
-           S_ISDIR(status.st_mode);
-}
-
-/* Whether the patterns match all files at or below |name|. */
-static bool is_all_per_host(const struct store *store, const char *name)
-{
-    char below[PATH_BYTES], way[SERVED_WAY_BYTES];
-    if (per_host_matches(&store->scope.per_host, name))
-        return true;
-    if (!has_directory(store, name))
-        return false;
-    DIR *stream = opendir(
-        path_format(below, "%s/%s", served_way(store->nodes.root->pin, way), name));
-    if (!stream)
-        return false;
-    bool is_all = true;
-    for (const struct dirent *entry; is_all && (entry = readdir(stream));)
-        is_all = is_one_of(entry->d_name, NAMES(".", "..")) ||
-                 is_all_per_host(store, path_format(below, "%s/%s", name, entry->d_name));
-    closedir(stream);
-    return is_all;
-}
-
-bool store_follow_rename(struct store *store, const struct request *request,
-                         const struct reply *reply)
-{
-    char from[PATH_BYTES], to[PATH_BYTES];
-    const int root = store->nodes.root->pin;
-    path_format(from, "%s%s%s", reply->text, *reply->text ? "/" : "", request->name);
-    path_format(to, "%s%s%s", reply->other_text, *reply->other_text ? "/" : "",
-                request->other_name);
-    if (store->scope.per_host.length == 0 || request->node & PER_HOST_NODES)
-        return true;
-    if (request->mode & SERVED_RENAME_EXCHANGE)
-        return !has_directory(store, from) && !has_directory(store, to);
-    if (!has_directory(store, from))
-        return true;
-    nodes_forget(&store->nodes, store_find_directory(store, reply->other_text, true), 1);
-    return served_rename(root, from, root, to, 0) == 0 && is_all_per_host(store, to);
 }

@@ -5,7 +5,7 @@
 #define FS_DIRECTORY_STORE_H
 
 #include "fs/directory/handles.h"
-#include "fs/directory/scope.h"
+#include "fs/directory/moves.h"
 
 /* The nodes of the agent's own store have this bit. */
 constexpr uint64_t PER_HOST_NODES = 1ULL << 62;
@@ -16,9 +16,10 @@ struct store {
     struct nodes nodes;
     struct handles handles;
     struct scope scope;
+    struct moves moves;
     /* The memory of a reply. */
-    struct location directory, other_directory, file;
-    char target[PATH_BYTES];
+    struct location directory, other_directory, file, other_file;
+    char target[PATH_BYTES], cause[PATH_BYTES];
     struct wr data;
 };
 
@@ -31,9 +32,5 @@ bool store_find_recall(struct store *store, struct reply *recall);
 /* Counts a look-up of the directory |name|, which it |may_make| with those above it. Returns its
  * node, or 0 with errno. */
 uint64_t store_find_directory(struct store *store, const char *name, bool may_make);
-/* Repeats in the agent's store a VERB_RENAME that the server has done. Returns false if files of
- * --per-host are not where the program now expects them. */
-bool store_follow_rename(struct store *store, const struct request *request,
-                         const struct reply *reply);
 
 #endif

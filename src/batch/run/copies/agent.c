@@ -241,6 +241,8 @@ static void mount_directory(struct agent *agent)
                       agent->software.anchor, &place->problem);
     if (place->problem.length == 0)
         open_site(agent, SCENE_COPY, path);
+    if (agent->site.watch.record)
+        agent->site.watch.record->is_served = false;
     if (agent->site.watch.record && stat(agent->mount.reach, &status) == 0) {
         agent->site.watch.record->device = status.st_dev;
         agent->site.watch.record->inode = status.st_ino;
@@ -307,11 +309,15 @@ static uint64_t count_ended_users(const struct agent *agent)
 static void tell_fault(struct agent *agent)
 {
     struct fs_child *mount = &agent->mount.agent;
-    const char *of_software = borrowed_fault(&agent->software);
-    const char *fault = of_software ? of_software : fs_child_fault(mount);
+    const char *fault = borrowed_fault(&agent->software);
+    if (!fault)
+        fault = site_fault(&agent->site);
+    const bool is_of_mount = !fault;
+    if (is_of_mount)
+        fault = fs_child_fault(mount);
     if (fault && !agent->has_told_fault)
         copy_put(&agent->sender.batch,
-                 !of_software && fs_child_is_lost(mount) ? COPY_LOST : COPY_FAULT, 0, fault);
+                 is_of_mount && fs_child_is_lost(mount) ? COPY_LOST : COPY_FAULT, 0, fault);
     agent->has_told_fault |= fault != nullptr;
 }
 
@@ -333,6 +339,8 @@ static void begin_return(struct agent *agent, unsigned flags)
                   "%s still runs in the copy, so its further files would not come back; let your "
                   "program wait for it",
                   user);
+    shared_mount_settle(&agent->mount, &agent->failure);
+    tell_fault(agent);
     if (flags & RECALL_LAST)
         close_mount(agent);
     agent->is_finished = flags & RECALL_LAST && !user;

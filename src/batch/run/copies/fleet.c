@@ -75,7 +75,9 @@ static bool order_mount(const struct fleet *fleet, struct host_copy *copy)
     struct strbuf words = {0};
     if (served)
         root = strbuf_text(is_source ? &served->shared : &served->place);
-    text_addf(&words, "%s%c%s%c", root, 0, is_source ? hub->shared_since : "0", 0);
+    words_add(&words, root);
+    words_add(&words, is_source ? hub->shared_since : "0");
+    words_add(&words, site_key(&hub->address, root, (char[SITE_KEY_BYTES]){}));
     WORDS_EACH(pattern, &hub->per_host)
         if (per_host_names_files(pattern))
             text_addf(&words, "%s" FOLDER_SEPARATOR, pattern);

@@ -2,9 +2,15 @@
 /* The holder's half. */
 #include "run/protocol/shared_mount.h"
 
+#include "run/util/system.h"
 #include "system/private_mount.h"
 
+#include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
+
+enum { SETTLE_US = 60 * US_PER_S, SETTLE_LOOK_MS = 50 };
 
 void shared_mount_open(struct shared_mount *mount, const char *place, const char *seen,
                        pid_t software, struct strbuf *error)
@@ -24,6 +30,21 @@ void shared_mount_open(struct shared_mount *mount, const char *place, const char
         str_copy(mount->reach, sizeof(mount->reach), place);
     strbuf_fini(&arguments);
     strbuf_fini(&answer);
+}
+
+/* The agent lets a call of its holder time out while the server is silent. */
+void shared_mount_settle(struct shared_mount *mount, struct strbuf *error)
+{
+    const uint64_t end_us = now_us() + SETTLE_US;
+    while (mount->agent.pid && statvfs(mount->reach, &(struct statvfs){}) < 0 &&
+           errno == ETIMEDOUT) {
+        if (now_us() >= end_us || signal_to_end()) {
+            text_fail(error, "the shared directory on %s does not answer; start again",
+                      words_at(&mount->words, MOUNT_HOST));
+            return;
+        }
+        poll(nullptr, 0, SETTLE_LOOK_MS);
+    }
 }
 
 bool shared_mount_covers_copy(const struct shared_mount *mount)

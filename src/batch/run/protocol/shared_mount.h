@@ -17,6 +17,7 @@
 enum mount_word {
     MOUNT_ROOT,     /* the real path of the directory on the host that serves it */
     MOUNT_SINCE,    /* when the launch began, in µs since 1970; 0 if the directory is a copy */
+    MOUNT_RECORD,   /* the key of the record of the tasks there: run/watch/watch.h */
     MOUNT_PER_HOST, /* the patterns, each before a FOLDER_SEPARATOR */
     MOUNT_ORIGIN,   /* the tid of a task on that host */
     MOUNT_HOST,     /* the name of that host */
@@ -38,6 +39,9 @@ struct shared_mount {
 /* Mounts it at |place|, or sets |error|. */
 void shared_mount_open(struct shared_mount *mount, const char *place, const char *seen,
                        pid_t software, struct strbuf *error);
+/* Waits until the agent has heard of all that has happened at the server. Its faults are known
+ * then, and the files of --per-host have followed their directories. Or it sets |error|. */
+void shared_mount_settle(struct shared_mount *mount, struct strbuf *error);
 /* True while the mount hides the host's copy from the holder too. */
 bool shared_mount_covers_copy(const struct shared_mount *mount);
 /* Programs that still use it get errors afterwards. */

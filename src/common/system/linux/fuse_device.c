@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/syscall.h>
+#include <sys/uio.h>
 
 int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
 {
@@ -48,4 +50,39 @@ bool fuse_device_caller_is_killed(pid_t thread)
     const char *pending = strstr(status, field);
     return pending && (strtoull(pending + strlen(field), nullptr, 16) >> (SIGKILL - 1) & 1 ||
                        !strstr(status, "\nVmSize:"));
+}
+
+static uint64_t measure_parts(pid_t thread, uint64_t address, uint64_t count)
+{
+    struct iovec parts[IOV_MAX];
+    char path[64];
+    uint64_t length = 0;
+    str_format(path, sizeof(path), "/proc/%ld/mem", (long)thread);
+    int fd = count <= IOV_MAX ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    const ssize_t size = (ssize_t)(count * sizeof(*parts));
+    if (fd >= 0 && pread(fd, parts, (size_t)size, (off_t)address) == size)
+        for (size_t i = 0; i < count; i++)
+            length += parts[i].iov_len;
+    fd_close(&fd);
+    return length;
+}
+
+/* See proc_pid_syscall(5). The thread is "running" until it has begun to wait for our answer. We
+ * may look if its user namespace is ours or below, or if Yama allows it. */
+uint64_t fuse_device_measure_write(pid_t thread)
+{
+    enum { LOOKS_MAX = 20000, PAUSE_US = 50, WORDS = 4 };
+    char text[256], *at = text;
+    uint64_t words[WORDS]; /* the call's number, descriptor, address and count */
+    for (int looks = 0; looks < LOOKS_MAX; looks++) {
+        text_file_readf(text, sizeof(text), "/proc/%ld/syscall", (long)thread);
+        if (*text != 'r')
+            break;
+        usleep(PAUSE_US);
+    }
+    for (size_t i = 0; i < WORDS; i++)
+        words[i] = strtoull(at, &at, 0);
+    if (words[0] == SYS_writev || words[0] == SYS_pwritev || words[0] == SYS_pwritev2)
+        return measure_parts(thread, words[2], words[3]);
+    return words[0] == SYS_write || words[0] == SYS_pwrite64 ? words[3] : 0;
 }

@@ -61,6 +61,17 @@ void *open_hook_attach(struct open_record *record, const char *record_path, cons
     return room;
 }
 
+void open_hook_note(struct open_record *record, const char *record_path, const char *name,
+                    enum open_event event)
+{
+    struct view view = {.call = syscall, .clock = clock_gettime};
+    view_take(&view, record_path, record);
+    if (!view_enter(&view))
+        return;
+    view_note(&view, view_find(&view, name, strlen(name)), event);
+    view_leave(&view);
+}
+
 /* The exec is a system call, since a hook would take it for a new start. */
 int open_hook_main(char **words)
 {

@@ -17,3 +17,8 @@ bool fuse_device_caller_is_killed(pid_t thread)
 {
     return false;
 }
+
+uint64_t fuse_device_measure_write(pid_t thread)
+{
+    return 0;
+}

@@ -11,6 +11,11 @@ void *open_hook_attach(struct open_record *record, const char *record_path, cons
     return nullptr;
 }
 
+void open_hook_note(struct open_record *record, const char *record_path, const char *name,
+                    enum open_event event)
+{
+}
+
 bool open_hook_pause(bool is_paused)
 {
     return false;
