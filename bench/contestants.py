@@ -226,15 +226,15 @@ class Floor(Contestant):
         return values(run([program, *words], env=dict(os.environ, MS=str(ms))))
 
 
-class Rsync(Contestant):
-    """rsync with GNU parallel. |build| serves only to make the hosts."""
+class OverSsh(Contestant):
+    """Tools that work through ssh. |build| serves only to make the hosts."""
 
-    def __init__(self, name, work, build):
+    def __init__(self, name, work, build, *programs):
         super().__init__(name, work)
-        self.build = build
+        self.build, self.programs = build, programs
 
     def absent(self):
-        return missing("rsync", "parallel")
+        return missing(*self.programs)
 
 
 class Ucx(Contestant):
@@ -616,6 +616,7 @@ def make(build, work):
         Pingpong("fi_pingpong", work),
         Contestant("Ray", work),
         Contestant("Dask", work),
-        Rsync("rsync, parallel", work, tree),
+        OverSsh("rsync, parallel", work, tree, "rsync", "parallel"),
+        OverSsh("sshfs", work, tree, "sshfs"),
         Floor("floor", work, tree),
     ]

@@ -27,7 +27,7 @@ from goals import FLOOR, FLOOR_LIMIT, MIB, OURS, Base, Goal, Measure, Scale, Top
 import pvmtest  # type: ignore  # contestants has put it on the path
 import sshbed  # type: ignore
 
-PEER = "rsync, parallel"
+PEER, SSHFS = "rsync, parallel", "sshfs"
 HERE, HOSTS = "desk", ["north", "south", "east", "west"]
 FILES_IN_FOLDER = 50
 PVM_RUN = f"pvm run -j 1 --only-hosts -S {','.join(HOSTS)}"
@@ -39,6 +39,14 @@ echo "$(cat version) $(find data -type f -size +0 | wc -l)" >"out/$1"
 """
 SHORT = {"print": '#!/bin/sh -e\nread -r version <version\necho "$version"\n',
          "write": '#!/bin/sh -e\nread -r version <version\necho "$version" >"out/$1"\n'}
+# It prints the bytes and nanoseconds of reading $1 in blocks of $2.
+READER = """#!/bin/sh -e
+[ "$(hostname)" != {here} ] || exit 0
+began=$(date +%s%N)
+bytes=$(LC_ALL=C dd if="$1" of=/dev/null bs="$2" 2>&1 | sed -n 's/ bytes.*//p')
+echo "$bytes $(($(date +%s%N) - began))"
+"""
+BLOCKS = {"128K": "reads of 128 KiB", "1M": "reads of 1 MiB", "8K": "reads of 8 KiB"}
 
 
 class Project:
@@ -61,16 +69,20 @@ class Project:
         (self.folder / "version").write_text("first\n")
         pvmtest.give(self.folder)
 
-    def seconds(self, line: str, results: list[str]) -> float:
-        """|results| are the lines that the command must print, or write into the files of out."""
+    def output(self, line: str) -> str:
         script = f"cd {self.path}; PATH={shlex.quote(str(self.machine.build.bin))}:$PATH; {line}"
-        begin = time.monotonic()
         outcome = self.machine.run(["sh", "-ec", script], STEP_S)
-        seconds = time.monotonic() - begin
         if outcome.status != 0:
             raise failure_of(line.split()[0], outcome.status, outcome.err)
+        return str(outcome.out)
+
+    def seconds(self, line: str, results: list[str]) -> float:
+        """|results| are the lines that the command must print, or write into the files of out."""
+        begin = time.monotonic()
+        printed = self.output(line)
+        seconds = time.monotonic() - begin
         written = "".join(path.read_text() for path in (self.folder / "out").iterdir())
-        if (outcome.out + written).splitlines() != results:
+        if (printed + written).splitlines() != results:
             raise Failed("the jobs have left other results than on one computer")
         return seconds
 
@@ -178,6 +190,30 @@ def play_transfer(player: Any, measure: Measure, scale: Scale) -> dict[str, floa
         return {"s": large_folders.cpu_seconds(project.bed) - began_s}
 
 
+def play_reading(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
+    """Another host reads a file of so many MB, each time through a new mount."""
+    files = large_folders.Project(1, int(measure.command(scale)[0]) * large_folders.MB, 1)
+    host, figures = HOSTS[0], {}
+    with on_hosts(False, player.build, [host]) as (project, _):
+        large_folders.make_project(project.folder, files)
+        (project.folder / "job").write_text(READER.format(here=HERE))
+        project.bed.run(host, "sh", "-ec",
+                        "mknod -m 666 /tmp/fuse c 10 229; mount --bind /tmp/fuse /dev/fuse")
+        for block in BLOCKS:
+            job = f"./job data/0/0 {block}"
+            if player.name == OURS:
+                text = project.output(f"pvm mpirun --share-folder --host localhost,{host} {job}")
+            else:
+                text = project.bed.sh(host, (
+                    f"mkdir -p mount; sshfs {HERE}:{project.path} mount && (cd mount; {job}); "
+                    "fusermount3 -u mount"))
+            size, nanoseconds = map(int, text.split()[-2:])
+            if size != files.file_bytes:
+                raise Failed("the reader has got another size than the file has")
+            figures[block] = nanoseconds / 1e9
+    return figures
+
+
 SIZE = "{folder_files} {folder_mib}"
 RUNS = {"first": "the first run", "second": "the second run, after an edit"}
 JOBS = {"print": "1,000 short jobs that print", "write": "1,000 short jobs that write a file"}
@@ -193,6 +229,8 @@ TOPIC = Topic("folders", "A folder of 2,000 files and 50 MiB on 4 hosts", (
       for key, title, hosts in (("one", "one host", "1"), ("many", "16 hosts", "{fan_hosts}"))),
     Measure("folder_first", "a file of 2 GB to one host", play_transfer, "{transfer_mb}",
             {"s": "processor time, s"}, (OURS,), floor="transfer", rounds=3),
+    Measure("folder_read", "a file of 500 MB in a shared directory", play_reading, "{read_mb}",
+            {block: title + ", s" for block, title in BLOCKS.items()}, (OURS, SSHFS), rounds=5),
 ), (
     *(Goal(title, "folder_sent", metric, 1, (PEER,), "s") for metric, title in RUNS.items()),
     *(Goal(title + ", in a copy", "folder_copy", metric, 1.5, Base("folder_shared", "shared"), "s")
@@ -201,4 +239,6 @@ TOPIC = Topic("folders", "A folder of 2,000 files and 50 MiB on 4 hosts", (
          Base("folder_one", "one host"), "s"),
     Goal("a file of 2 GB to one host, processor time of both", "folder_first", "s", FLOOR_LIMIT,
          (FLOOR,), "s"),
+    *(Goal("500 MB under --share-folder, " + title, "folder_read", block, 1, (SSHFS,), "s")
+      for block, title in BLOCKS.items()),
 ))

@@ -42,7 +42,7 @@ SCALE: dict[str, tuple[Any, Any]] = {
     "pool_calls": (1000, 10), "pool_mib": (32, 1),
     "folder_files": (2000, 20), "folder_mib": (50, 1), "folder_jobs": (1000, 20),
     "output_steps": (1500, 3), "pause_ms": (5000, 1), "fan_hosts": (16, 2), "fan_mib": (256, 2),
-    "transfer_mb": (2000, 2),
+    "transfer_mb": (2000, 2), "read_mb": (500, 2),
     "overlap_ms": (100, 1), "overlap_steps": (5, 1),
     "mpi_starts": (3, 1), "melt_steps": (400, 5), "hpl_order": (1000, 100),
     # Runs of NetPIPE: smallest size, largest size, repeats.

@@ -118,6 +118,7 @@ cmd  gdb            gdb                 ci?         | the tests with a debugger
 file /usr/share/i18n/charmaps locales   ci?         | the tests of locales
 cmd  parallel       parallel            ci? bench?  | the comparison with GNU parallel
 cmd  rsync          rsync        all? bench? field? | the comparison with rsync
+cmd  sshfs          sshfs               all? bench? | the comparison with sshfs
 cmd  mkfs.xfs       xfsprogs            all? bench? | copies by reflinks
 cmd  spin           spin                check?      | the model of the log
 cmd  chromium       chromium            ci?         | the tests of the web page

@@ -32,7 +32,7 @@ def test_each_row_of_reach_has_its_figure_and_that_of_its_peer(build):
 
 
 def test_each_row_of_folders_has_a_verdict(build, tmp_path):
-    if reason := sshbed.reason_not() or contestants.missing("rsync", "parallel"):
+    if reason := sshbed.reason_not() or contestants.missing("rsync", "parallel", "sshfs"):
         pytest.skip(reason)
     text = bench(build, tmp_path, "--only", folders.TOPIC.key)
     for goal in folders.TOPIC.goals:
