@@ -5,33 +5,33 @@ import re
 import pytest
 
 import pvmtest
+import signals
 
 pytestmark = pytest.mark.seconds(8)
 
 WAYS = pvmtest.size([""], ["", "--detach"])
-OWN = "--per-host=~/{came,go,starts,log,tool,?} --per-host /tmp/log"
 full = pytest.mark.full
 
 
 @pytest.fixture(autouse=True)
-def north(hosts):
-    return hosts.make("north")
+def north(vm, hosts):
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def run(vm, way, words, status=0):
     end = " && pvm runs a wait >&2; s=$?; pvm runs a remove --force &>~/said; exit $s" * bool(way)
-    return vm.sh(f"pvm run -j1 --name a {OWN} {way} {words}{end}", status=status).err
+    return vm.sh(f"pvm run -j1 --name a {way} {words}{end}", status=status).err
 
 
 def write_job(vm, north, broken_home, failure):
     """Each host gets a job, since the first ones wait for each other."""
     vm.write("job", f"""#!/bin/sh
-        : >~/came; until [ -e ~/go ]; do sleep .02; done
+        : >~/.signals/came; until [ -e ~/.signals/go ]; do sleep .02; done
         [ ! -e $1 ] || exit 0
         [ $HOME != {broken_home} ] || {{ {failure}; exit; }}
         echo whole >$1""")
-    return vm.begin(f"until [ -e ~/came -a -e {north.home}/came ]; do sleep .02; done; "
-                    f"touch ~/go {north.home}/go")
+    return vm.begin(f"until [ -e ~/.signals/came -a -e {north.home}/.signals/came ]; do "
+                    f"sleep .02; done; touch ~/.signals/go {north.home}/.signals/go")
 
 
 def home_of(vm, north, host):
@@ -42,18 +42,18 @@ def home_of(vm, north, host):
 @pytest.mark.parametrize("status", pvmtest.size([1], [1, 127]))
 def test_no_trial_sees_the_files_of_a_failure(vm, way, status):
     vm.start().add("local")
-    vm.write("job", f"""#!/bin/sh\necho $1 >>~/starts; [ ! -e $1 ] || exit 0; echo >$1
+    vm.write("job", f"""#!/bin/sh\necho $1 >>~/.signals/starts; [ ! -e $1 ] || exit 0; echo >$1
         case $1 in bad*) exit {status}; esac; sleep .1""")
     run(vm, way, "./job ::: 1 2 3 bad{1..6} 4 5 6", 6)
-    vm.sh("sort ~/starts | uniq -d", "")
+    vm.sh("sort ~/.signals/starts | uniq -d", "")
 
 
 @pytest.mark.parametrize("way", WAYS)
 def test_the_failures_of_a_copy_are_repeated_and_named(vm, north, way):
     vm.write("job", f"""#!/bin/sh\n[ ! -e $1.out ] || exit 0
-        [ $HOME = {vm.home} ] || {{ echo half >$1.out; : >~/$1
+        [ $HOME = {vm.home} ] || {{ echo half >$1.out; : >~/.signals/$1
             printf "no package\\nhalted\\n\\n" >&2; exit 1; }}
-        until [ -e {north.home}/6 ]; do sleep .02; done; echo whole >$1.out""")
+        until [ -e {north.home}/.signals/6 ]; do sleep .02; done; echo whole >$1.out""")
     said = run(vm, way, "-S :,north ./job ::: {1..6}")
     vm.sh("cat ?.out*", "whole\n" * 6)
     assert "it said: no package | halted" in said
@@ -66,9 +66,9 @@ def test_a_missing_program_is_repeated_in_a_shared_folder_if_no_file_has_changed
     vm.start().add("local")
     vm.write("job", f"""#!/bin/sh
         if [ $PARALLEL_SSHHOST != : ]; then
-            until [ -e other ]; do sleep .02; done; {row} : >~/$1; exec absent
+            until [ -e other ]; do sleep .02; done; {row} : >~/.signals/$1; exec absent
         fi
-        exec 3>other; until [ -e ~/6 ]; do sleep .02; done; {row} echo $1""")
+        exec 3>other; until [ -e ~/.signals/6 ]; do sleep .02; done; {row} echo $1""")
     said = vm.sh("echo 0 >table; sleep .1; pvm run -kj1 ./job ::: {1..6}", status=status).err
     assert ("runs again" in said) == (status == 0)
     vm.sh("sort table | uniq -d", "")
@@ -117,17 +117,17 @@ def test_a_failed_jobs_file_exists_once_and_the_last_line_tells_of_the_old_one(v
 def test_no_repetition_finds_a_file_of_any_name(vm, failure):
     vm.start().add("local")
     vm.write("job", """#!/bin/sh\nout=$(echo $1 | tr a-f u-z); [ ! -e $out ] || exit 0
-        [ $PARALLEL_SSHHOST = : ] || { : >~/came; %s; }
-        until [ -e ~/came ]; do sleep .02; done; echo whole >$out""" % failure)
+        [ $PARALLEL_SSHHOST = : ] || { : >~/.signals/came; %s; }
+        until [ -e ~/.signals/came ]; do sleep .02; done; echo whole >$out""" % failure)
     failed = vm.sh("pvm run -j1 ./job ::: {a..f}", status=None).status
     vm.sh("grep -L whole ? | wc -l", f"{failed}\n")
 
 
 @full
-@pytest.mark.parametrize("log", ["/tmp/log", "~/log"])
+@pytest.mark.parametrize("log", ["/tmp/log", "~/.signals/log"])
 def test_a_log_on_the_broken_hosts_own_disk_prevents_no_repetition(vm, north, log):
-    vm.write("job", f"""#!/bin/sh\n[ $HOME = {vm.home} ] || {{ : >$2 >~/$1; exec absent; }}
-        until [ -e {north.home}/6 ]; do sleep .02; done; echo whole >$1""")
+    vm.write("job", f"""#!/bin/sh\n[ $HOME = {vm.home} ] || {{ : >$2 >~/.signals/$1; exec absent; }}
+        until [ -e {north.home}/.signals/6 ]; do sleep .02; done; echo whole >$1""")
     run(vm, "", f"-S :,north './job {{}} {log}' ::: {{1..6}}")
     vm.sh("cat ?", "whole\n" * 6)
 

@@ -9,16 +9,17 @@ import tempfile
 import pytest
 
 import pvmtest
+import signals
 
 pytestmark = pytest.mark.seconds(20)
 
-RUN = "pvm run -kj1 --no-local -S north --per-host ~/done"
+RUN = "pvm run -kj1 --no-local -S north"
 needs_cc = pytest.mark.skipif(not shutil.which("cc"), reason="no C compiler")
 
 
 @pytest.fixture(autouse=True)
-def north(hosts):
-    return hosts.make("north")
+def north(vm, hosts):
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def test_a_named_file_is_as_it_is_when_its_job_starts(vm):
@@ -39,8 +40,8 @@ def test_a_named_file_is_as_it_is_when_its_job_starts(vm):
 
 
 def test_a_prepared_file_that_its_job_changes_comes_back(vm, north):
-    vm.sh(f"(for i in 1 2; do echo a >$i; echo $i; until rm {north.home}/done; do sleep .02; done;"
-          f" done) | {RUN} 'sed -i s/a/b/ {{}}; : >~/done'")
+    vm.sh(f"(for i in 1 2; do echo a >$i; echo $i; until rm {north.home}/.signals/done; do "
+          f"sleep .02; done; done) | {RUN} 'sed -i s/a/b/ {{}}; : >~/.signals/done'")
     assert vm.sh("ls; cat 1 2").out == "1\n2\nb\nb\n"
 
 
@@ -51,8 +52,9 @@ def test_a_prepared_folder_is_renewed_after_a_job_has_changed_it(vm):
 
 
 def test_a_changed_file_that_no_job_names_reaches_the_next_job(vm, north):
-    done = vm.sh(f"echo old >in; (echo 1; until [ -e {north.home}/done ]; do sleep .02; done;"
-                 f"echo newer >in; echo 2) | {RUN} sh -c 'cat i?; : >~/done' >out")
+    done = vm.sh(f"echo old >in; (echo 1; until [ -e {north.home}/.signals/done ]; do "
+                 f"sleep .02; done; echo newer >in; echo 2) | {RUN} "
+                 "sh -c 'cat i?; : >~/.signals/done' >out")
     assert (vm.read("out"), done.err) == ("old\nnewer\n", "")
 
 

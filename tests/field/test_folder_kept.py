@@ -8,16 +8,17 @@ import sys
 import pytest
 
 import pvmtest
+import signals
 
 pytestmark = pytest.mark.seconds(30)
 
-RUN = "pvm run -kj1 --no-local -S north --per-host=~/{came,go,started,again}"
+RUN = "pvm run -kj1 --no-local -S north"
 DAY_S = 86400
 
 
 @pytest.fixture(autouse=True)
-def north(hosts):
-    return hosts.make("north")
+def north(vm, hosts):
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def kept(vm, kind):
@@ -138,10 +139,12 @@ def test_a_folder_whose_name_is_taken_is_stored_beside(vm):
 
 
 def test_the_edit_of_a_file_that_one_task_writes_gets_fitting_advice(vm, north):
-    vm.write("job", "#!/bin/sh\necho a >>notes; : >~/came; until [ -e ~/go ]; do sleep .02; done")
+    vm.write("job", "#!/bin/sh\necho a >>notes; : >~/.signals/came; "
+             "until [ -e ~/.signals/go ]; do sleep .02; done")
     vm.sh(f"""echo old >notes
-        pvm --copy-folder --per-host '~/came' --per-host '~/go' -S north --no-local -np 1 ./job &
-        until [ -e {north.home}/came ]; do sleep .02; done; echo b >>notes; : >{north.home}/go
+        pvm --copy-folder -S north --no-local -np 1 ./job &
+        until [ -e {north.home}/.signals/came ]; do sleep .02; done
+        echo b >>notes; : >{north.home}/.signals/go
         wait $!""", status=1, err="notes has changed both here and on north")
 
 
@@ -200,10 +203,10 @@ def test_files_of_a_repeated_attempt_are_kept(vm, way):
 @pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
 def test_an_edit_during_the_job_keeps_its_name(vm, north, way):
     done = vm.sh(f"""echo old >notes
-        {RUN} {way} ': >~/started; until [ -e ~/go ]; do sleep .02; done
+        {RUN} {way} ': >~/.signals/started; until [ -e ~/.signals/go ]; do sleep .02; done
             echo job >{{}}' ::: notes &
-        until [ -e {north.home}/started ]; do sleep .02; done
-        echo mine >notes; : >{north.home}/go; wait $!""" +
+        until [ -e {north.home}/.signals/started ]; do sleep .02; done
+        echo mine >notes; : >{north.home}/.signals/go; wait $!""" +
                  " && pvm runs a wait && pvm runs a remove" * bool(way))
     assert vm.sh("cat notes notes.job1").out == "mine\njob\n" and "changed meanwhile" in done.err
 
@@ -213,15 +216,16 @@ def test_a_file_without_permissions_comes_back(vm):
 
 
 def test_the_log_stays_locked_beside_a_copy(vm, north):
-    run = f"{RUN} --log log --resume ': >~/started; until [ -e ~/go ]; do sleep .02; done; :' ::: 1"
-    vm.sh(f"""{run} & until [ -e {north.home}/started ]; do sleep .02; done
-        timeout 20 {run}; status=$?; : >{north.home}/go; wait; exit $status""", status=255)
+    run = (f"{RUN} --log log --resume ': >~/.signals/started; "
+           "until [ -e ~/.signals/go ]; do sleep .02; done; :' ::: 1")
+    vm.sh(f"""{run} & until [ -e {north.home}/.signals/started ]; do sleep .02; done
+        timeout 20 {run}; status=$?; : >{north.home}/.signals/go; wait; exit $status""", status=255)
 
 
 CHECKPOINTS = """
     #!/bin/sh
-    test ! -e ~/again || exit 0
-    echo work >checkpoint.$1; : >~/started; exec sleep 1000
+    test ! -e ~/.signals/again || exit 0
+    echo work >checkpoint.$1; : >~/.signals/started; exec sleep 1000
 """
 
 
@@ -229,7 +233,8 @@ CHECKPOINTS = """
                                          ("pvm runs a cancel 1", 1)])
 def test_files_of_an_ended_job_come_back(vm, north, end, status):
     vm.write("job", CHECKPOINTS)
-    vm.sh(f"{RUN} --name a ./job ::: 1 & until [ -e {north.home}/started ]; do sleep .02; done;"
+    vm.sh(f"{RUN} --name a ./job ::: 1 & "
+          f"until [ -e {north.home}/.signals/started ]; do sleep .02; done;"
           f"{end}; wait $!", status=status)
     assert vm.read("checkpoint.1") == "work\n"
 
@@ -237,10 +242,10 @@ def test_files_of_an_ended_job_come_back(vm, north, end, status):
 def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north):
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} --detach --name a ./job ::: 1")
-    pvmtest.wait_until((north.home / "started").exists, "the job has its checkpoint")
+    pvmtest.wait_until((north.home / ".signals/started").exists, "the job has its checkpoint")
     vm.sh("pvm runs a cancel; pvm runs a wait", status=255, err="1 job left: it was cancelled")
     assert vm.read("checkpoint.1") == "work\n"
-    north.write("again", "")
+    north.write(".signals/again", "")
     vm.sh("pvm runs a resume && pvm runs a wait && pvm runs a remove")
 
 
@@ -248,7 +253,7 @@ def test_a_cancelled_detached_run_keeps_the_files_and_resumes_the_job(vm, north)
 def test_a_halt_keeps_the_files_and_the_status(vm, way):
     vm.write("job", CHECKPOINTS)
     vm.sh(f"{RUN} -j2 {way} --halt-on-error now,fail=1 'eval {{}}' ::: './job 1'"
-          " 'until [ -e ~/started ]; do sleep .02; done; exit 7'" +
+          " 'until [ -e ~/.signals/started ]; do sleep .02; done; exit 7'" +
           "; pvm runs a wait; status=$?; pvm runs a remove --force; exit $status" * bool(way),
           status=7)
     assert vm.read("checkpoint.1") == "work\n"
@@ -267,14 +272,16 @@ def test_a_fetch_neither_revives_nor_outdates(vm):
 @pytest.mark.parametrize("files", ["", "--basefile data"])
 def test_a_job_whose_files_a_cleaner_took_is_repeated(vm, north, files):
     vm.sh("echo thesis >data; touch -d '30 days ago' data")
-    job = vm.begin(f"{RUN} {files} 'pwd >~/started; until [ -e ~/go ]; do sleep .02; done;"
+    job = vm.begin(f"{RUN} {files} 'pwd >~/.signals/started; "
+                   "until [ -e ~/.signals/go ]; do sleep .02; done;"
                    " cat data >{}; :' ::: copy", stderr=subprocess.PIPE, text=True)
-    pvmtest.wait_until((north.home / "started").exists, "the job runs")
+    pvmtest.wait_until((north.home / ".signals/started").exists, "the job runs")
     scratch, = north.home.glob("pvm-work/copies/pvm-run.*")
     assert vm.sh(f"flock -n {scratch} true", status=None).status == 1, "systemd-tmpfiles leaves it"
     cleaned = vm.sh(f"find {scratch} -type f -mtime +7 -print -delete").out.split()
     assert cleaned[0].endswith("decoy")
-    north.write("go", "")
+    north.write(".signals/go", "")
     assert "a cleaner has removed files" in job.communicate()[1] and job.returncode == 0
-    assert ".cache/pvm/folders" in (north.home / "started").read_text(), "out of the cleaner's way"
+    place = (north.home / ".signals/started").read_text()
+    assert ".cache/pvm/folders" in place, "out of the cleaner's way"
     assert vm.sh("cat data copy; ls -A").out == "thesis\nthesis\ncopy\ndata\n"

@@ -3,13 +3,14 @@
 data that they share."""
 import pytest
 
+import signals
 from pvmtest import wait_until
 from test_cluster import login  # noqa: F401
 
 pytestmark = pytest.mark.seconds(10)
 
 THERE = "-S north --no-local"
-RUN = f"pvm run {THERE} --per-host=~/{{a,b,begun,written}}"
+RUN = f"pvm run {THERE}"
 CLUSTER = "pvm run -S 'gate slurm=2' --no-local"
 
 
@@ -37,7 +38,7 @@ def test_all_nodes_together_take_half_of_a_shared_disk(vm, hosts, mib, copies):
 @pytest.fixture
 def north(vm, hosts):
     vm.sh("mkdir -p data/sub; echo ref >data/sub/ref; echo own >own")
-    return hosts.make("north")
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def full(*values):
@@ -53,8 +54,8 @@ def test_short_jobs_share_few_copies_and_jobs_that_wait_get_theirs(vm, north):
     assert len(set(vm.sh(f"{RUN} -j12 echo {{%}} ::: {{1..12}}").out.split())) < 12
     vm.write("meet", """
         #!/bin/sh
-        touch ~/$1
-        until [ -e ~/a ] && [ -e ~/b ]; do sleep 0.05; done
+        touch ~/.signals/$1
+        until [ -e ~/.signals/a ] && [ -e ~/.signals/b ]; do sleep 0.05; done
         cksum large
     """)
     vm.sh(f"{RUN} -j2 ./meet ::: a b", vm.sh("cksum large").out * 2)
@@ -122,9 +123,9 @@ def test_a_change_of_read_only_data_fails_and_spoils_no_later_run(vm, north, cha
 def test_a_job_fails_if_it_has_read_what_another_has_spoiled(vm, north):
     vm.write("job", """
         #!/bin/sh
-        await() { until [ -e ~/$1 ]; do sleep 0.05; done; }
-        [ $1 = writer ] || { touch ~/begun; await written; exec cat data/sub/ref; }
-        await begun; chmod u+w data/sub/ref; echo new >data/sub/ref; touch ~/written
+        await() { until [ -e ~/.signals/$1 ]; do sleep 0.05; done; }
+        [ $1 = writer ] || { touch ~/.signals/begun; await written; exec cat data/sub/ref; }
+        await begun; chmod u+w data/sub/ref; echo new >data/sub/ref; touch ~/.signals/written
     """)
     vm.sh(f"{RUN} -j2 --read-only data ./job ::: writer reader", status=2)
 
@@ -142,7 +143,8 @@ def test_the_advice_names_large_inputs_and_no_results(vm, north):
     vm.sh("mkdir out old case many; truncate -s 70M 'case/big one'; echo >case/settings;"
           "truncate -s 20M out/0 old/0; truncate -s 4M many/{0..9}")
     job = ("-j2 'head -c1 case/* many/0 out/0 >out/{}; cp case/settings own; echo >own || exit;"
-           "rm own; touch ~/{}; until [ -e ~/a ] && [ -e ~/b ]; do sleep 0.05; done' ::: a b")
+           "rm own; touch ~/.signals/{}; "
+           "until [ -e ~/.signals/a ] && [ -e ~/.signals/b ]; do sleep 0.05; done' ::: a b")
     advice = "--read-only 'case/big one' --read-only many"
     vm.sh(f"{RUN} --copy-folder {job}", err=f"`pvm run {advice} ...`")
     assert "--read-only" not in vm.sh(f"{RUN} {advice} {job}").err

@@ -7,6 +7,7 @@ import pytest
 
 import fakessh
 import pvmtest
+import signals
 from computers import write
 
 THERE = "--same-path --no-local -S north"
@@ -18,7 +19,7 @@ def north(vm, hosts):
     if not vm.build.is_linux():
         pytest.skip("needs the build for Linux")
     vm.write("factor", "7\n")
-    return hosts.make("north")
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def own(vm, name=""):
@@ -51,11 +52,12 @@ def test_jobs_see_their_copies_under_all_names_and_the_hosts_folders_stay(vm, no
 
 
 def test_a_missing_path_leaves_the_home_writable_and_misleads_no_other_run(vm, north):
-    vm.write("job", "#!/bin/sh\n: >~/came; until [ -e ~/go ]; do sleep 0.02; done; cat $1")
-    first = vm.start().begin(f"{RUN} --per-host ~/came --per-host ~/go ./job ::: $PWD/factor")
-    pvmtest.wait_until((north.home / "came").exists, "the job runs")
+    vm.write("job", "#!/bin/sh\n: >~/.signals/came; "
+             "until [ -e ~/.signals/go ]; do sleep 0.02; done; cat $1")
+    first = vm.start().begin(f"{RUN} ./job ::: $PWD/factor")
+    pvmtest.wait_until((north.home / ".signals/came").exists, "the job runs")
     vm.sh(f"{RUN} cat ::: $PWD/factor; pvm run --no-local -S north cat ::: factor", "7\n7\n")
-    north.write("go", "")
+    north.write(".signals/go", "")
     vm.end(first, "7\n")
     pvmtest.wait_until(lambda: not own(vm, "project").exists() and
                        not (north.home / "project").exists(), "the stubs are gone")

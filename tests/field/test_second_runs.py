@@ -8,12 +8,12 @@ import pytest
 
 import fakessh
 import pvmtest
+import signals
 
 pytestmark = pytest.mark.seconds(20)
 
-OWN = "--per-host=~/{came,go}"
-RUN = f"pvm run -j1 --no-local -S north {OWN}"
-GATE = ": >~/came; until [ -e ~/go ]; do sleep .02; done"
+RUN = "pvm run -j1 --no-local -S north"
+GATE = ": >~/.signals/came; until [ -e ~/.signals/go ]; do sleep .02; done"
 STEPS = """
     #!/bin/sh
     echo step >>$1.state
@@ -23,15 +23,15 @@ full = pytest.mark.full
 
 
 @pytest.fixture(autouse=True)
-def north(hosts):
-    return hosts.make("north")
+def north(vm, hosts):
+    return signals.prepare(vm, hosts.make("north"))
 
 
 def with_edit(vm, north, command, edit):
     """The edit comes while the first job on north waits at the GATE."""
     end = " && pvm runs a wait && pvm runs a remove --force" * ("--detach" in command)
-    return vm.sh(f"""{command} & until [ -e {north.home}/came ]; do sleep .02; done
-        {edit}; touch ~/go {north.home}/go; wait $!{end}""")
+    return vm.sh(f"""{command} & until [ -e {north.home}/.signals/came ]; do sleep .02; done
+        {edit}; touch ~/.signals/go {north.home}/.signals/go; wait $!{end}""")
 
 
 @pytest.mark.parametrize("options, edit", [
@@ -40,7 +40,7 @@ def with_edit(vm, north, command, edit):
 def test_after_an_edit_no_host_goes_on_with_the_old_file(vm, north, options, edit):
     vm.write("job", f"#!/bin/sh\n{GATE}; cat settings >$1.out; :")
     vm.sh("echo old | tee settings {1..20}.out")
-    with_edit(vm, north, f"pvm run -j1 -S north,: {OWN} {options} ./job ::: {{1..20}}", edit)
+    with_edit(vm, north, f"pvm run -j1 -S north,: {options} ./job ::: {{1..20}}", edit)
     vm.sh("cat {3..20}.out | sort -u", "new\n")
 
 
@@ -60,20 +60,21 @@ def test_a_link_has_its_time_in_the_copy(vm):
 def test_a_late_host_gets_a_new_file(vm, way):
     """The jobs here wait, and an attached run cannot know that the first has not written it."""
     vm.write("job", f"""#!/bin/sh\n[ $HOME = {vm.home} ] || exec cp more seen
-        : >~/came; until [ -e seen ] || grep -q "waits.* more" ~/said$1; do sleep .02; done""")
+        : >~/.signals/came
+        until [ -e seen ] || grep -q "waits.* more" ~/said$1; do sleep .02; done""")
     end = "; pvm runs a wait; pvm runs a remove --force" * bool(way)
     vm.sh(f"""set -e; touch ~/said{{2,3}}; pvm run -j1 {way} ./job ::: 1 2 3 2>~/said1 &
-        until [ -e ~/came ]; do sleep .02; done; {"wait $!;" * bool(way)}
+        until [ -e ~/.signals/came ]; do sleep .02; done; {"wait $!;" * bool(way)}
         echo 2 >more; pvm add north; wait $!{end}""")
     assert vm.read("seen") == "2\n"
 
 
 def test_a_late_host_gets_the_new_file_that_an_edit_names(vm):
     vm.write("job", f"#!/bin/sh\n. ./settings; [ $1 = 2 ] || {{ {GATE}; }}; echo $v >$1.out")
-    vm.sh("""echo v=1 >settings; pvm run -j1 --per-host=~/{came,go} ./job ::: 1 2 &
-        until [ -e ~/came ]; do sleep .02; done
+    vm.sh("""echo v=1 >settings; pvm run -j1 ./job ::: 1 2 &
+        until [ -e ~/.signals/came ]; do sleep .02; done
         echo v=2 >more; sed -i '$a. ./more' settings; pvm add north >&2
-        until [ -e 2.out ]; do sleep .02; done; : >~/go; wait $!; cat ?.out""", "1\n2\n")
+        until [ -e 2.out ]; do sleep .02; done; : >~/.signals/go; wait $!; cat ?.out""", "1\n2\n")
 
 
 @pytest.mark.parametrize("way", pvmtest.size([""], ["", "--detach --name a"]))
@@ -119,13 +120,14 @@ def test_the_retries_of_a_detached_run_go_back_and_forth(vm, needs):
     vm.write("job", """
         #!/bin/sh -e
         echo $HOME >>hosts; mv $PVM_ATTEMPT.dump $((PVM_ATTEMPT + 1)).dump
-        until [ -e ~/go -o $PVM_ATTEMPT != 1 ]; do sleep .02; done
+        until [ -e ~/.signals/go -o $PVM_ATTEMPT != 1 ]; do sleep .02; done
         ls *.dump >>seen; [ $PVM_ATTEMPT = 4 ]
     """)
     vm.write("1.dump", "")
     done = vm.sh(f"pvm run -j1 {needs} -S north --detach --name a --retries 4 ./job ::: a")
     assert done.out.splitlines()[1].startswith("pvm runs a [follow | wait")
-    vm.sh("""set -e; touch ~/go ~/north/home/go; pvm runs a wait; pvm runs a remove >&2
+    vm.sh("""set -e; touch ~/.signals/go ~/north/home/.signals/go
+        pvm runs a wait; pvm runs a remove >&2
         echo * $(cat seen) $(uniq hosts | wc -l)""",
           "5.dump hosts job seen 2.dump 3.dump 4.dump 5.dump 4\n")
 

@@ -11,6 +11,7 @@ import pytest
 import environment
 import judge
 import pvmtest
+import signals
 import sites
 from computers import SYSTEM_PATH, VirtualMachine
 from tool_cases import ALWAYS, CASES, CLEANED
@@ -20,8 +21,8 @@ pytestmark = pytest.mark.seconds(30)
 LIMIT_S = 120
 BY_NAME = {case.name: case for case in CASES}
 # A job says that it has come, and waits. So both computers take part, and a cleaner finds a job.
-GATE = 'echo $$ >"$HOME/came"; until test -e "$HOME/go"; do sleep 0.02; done; '
-RUN = "pvm run -k -j1 -S north --per-host=~/{came,go}"
+GATE = 'echo $$ >"$HOME/.signals/came"; until test -e "$HOME/.signals/go"; do sleep 0.02; done; '
+RUN = "pvm run -k -j1 -S north"
 WAYS = {
     "attached": RUN + " --no-local JOB ::: INPUTS",
     "detached": RUN + """ --no-local --detach --name sweep JOB ::: INPUTS >~/told || cat ~/told
@@ -80,7 +81,7 @@ def under_pvm(vm, north, case, way, has_cleaner):
                          stderr=said)
 
     def pid_in(home):
-        return (home / "came").exists() and (home / "came").read_text().strip()
+        return (home / ".signals/came").exists() and (home / ".signals/came").read_text().strip()
 
     def err():
         return (vm.home / "said").read_text()
@@ -90,11 +91,11 @@ def under_pvm(vm, north, case, way, has_cleaner):
     if has_cleaner and pid_in(north.home):
         subprocess.run([sites.CLEANER, pid_in(north.home)], check=True)
     for home in homes:
-        (home / "go").touch()
+        (home / ".signals/go").touch()
     out, _ = child.communicate(timeout=LIMIT_S)
     for home in homes:
-        (home / "go").unlink()
-        (home / "came").unlink(missing_ok=True)
+        (home / ".signals/go").unlink()
+        (home / ".signals/came").unlink(missing_ok=True)
     if way != "beside":  # there a job works in the folder itself
         assert not judge.unkept(before, judge.tree_of(vm.folder)), err()
     return pvmtest.Outcome(child.returncode, out.decode(), err())
@@ -103,7 +104,7 @@ def under_pvm(vm, north, case, way, has_cleaner):
 def compare(vm, hosts, case, way, traits):
     require(vm.build, case)
     wanted = in_a_loop(vm.build, case.name)
-    north = sites.make(hosts, "north", traits)
+    north = signals.prepare(vm, sites.make(hosts, "north", traits))
     has_cleaner = sites.cleaner in traits
     accepted = ALWAYS + case.accepted + [CLEANED] * has_cleaner
     accepted += case.beside * (way == "beside")
