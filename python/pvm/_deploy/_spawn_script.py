@@ -54,7 +54,8 @@ def _variables(script: str) -> list[bytes]:
 def spawn_script(script: str, args: list[str], where: str | None, count: int,
                  sink: _launch.Sink | None, variables: list[bytes]) -> list[int]:
     """Starts all tasks or none."""
-    top = service.folder if (service := _folder.beside()) else _folder.top()
+    inherited = _folder.top() if os.getenv(_folder.VARIABLE) else ""  # not a job's private one
+    top = service.folder if (service := _folder.beside()) else inherited
 
     def spawn(place: Place, host: str | None, share: int) -> list[int]:
         words = _launch.python_arguments(_launch.__name__, script, *args, python="",

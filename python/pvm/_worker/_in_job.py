@@ -90,9 +90,11 @@ class InJob:
                     rest = name[len(top) + 1:] if _folder.lies_in(name, top) else None
                     if rest and (kinds & CHANGE or rest.partition("/")[0] in self._files.names):
                         yield name
-                for home in filter(lambda home: name.startswith(home + "/"), homes):
-                    if name[len(home) + 1:].partition("/")[0] in self._files.home_names:
-                        yield "~" + name[len(home):]
+                # The host's home may lie below hers, and the way to it is no use of her files.
+                home = next((home for home in homes if name.startswith(home + "/")), "")
+                if (home and not _folder.lies_in(homes[0], name) and
+                        name[len(home) + 1:].partition("/")[0] in self._files.home_names):
+                    yield "~" + name[len(home):]
 
     def _find_problem(self, uses: Uses, has_ended: bool) -> str:
         assert self._changes

@@ -194,6 +194,19 @@ def test_a_job_leaves_a_host_on_which_it_would_need_files(vm, south):
     assert "copy_folder" not in missed + written
 
 
+def test_a_call_of_a_job_may_spawn_a_script_and_look_at_the_hosts_home(vm):
+    """The host's home lies below the user's."""
+    assert vm.python(HEAD + """
+    def spawn():
+        script = pathlib.Path(os.path.realpath(pathlib.Path.home()), ".cache/child.py")
+        script.parent.mkdir(exist_ok=True)
+        script.write_text("import pvm; pvm.parent().send(7)")
+        return pvm.recv(*pvm.spawn(script, where="south")).obj
+    print(fresh(spawn, job="a"))
+    pvm.forget("a")
+    """).out == "7\n"
+
+
 def test_a_job_raises_for_a_wrong_file_outside_the_home(vm, south):
     """/mnt stands for a disk that both computers have for themselves."""
     south.as_root("mount -t tmpfs -o mode=777 none /mnt; echo 1 | tee /mnt/same >/mnt/other")
