@@ -19,6 +19,12 @@ QUIET = ""
 COUNT = "n=$(cat n); echo $((n + {})) >n"
 SQL = "import sqlite3; sqlite3.connect('db').execute('create table t (x)')"
 ROWS = "import sys\\nwith open('r', 'a') as f: %s; print(sys.argv[1], file=f)\\n"
+BYTES = ("import sys\\nwith open('r', 'ab') as f: "
+         "f.write(bytes([48, 10] * (%s) + [ord(sys.argv[1]), 10]))\\n")
+ROTATING = ('import sys, logging.handlers as h; log = h.logging.getLogger(); '
+            'log.addHandler(h.RotatingFileHandler("r", maxBytes=999)); log.error(sys.argv[1])')
+BY_TELL, BY_SIZE = "ftell(file) == 0", "!fstat(fileno(file), &s) && !s.st_size"
+RMTREE = 'import shutil; shutil.rmtree("o", ignore_errors=True)'
 # (line, output, status, part of the messages). RUN uses copies alone, and one job at a time.
 LINES = [
     # Appends.
@@ -41,6 +47,9 @@ LINES = [
      "1\n2\n", 0, QUIET),
     ("echo 'open F, q(>>r); print F qq(0\\n@ARGV\\n)' >s; RUN perl s ::: 1 2; cat r",
      "0\n1\n0\n2\n", 0, QUIET),
+    (f"""printf "{BYTES.replace("%s", "1")}" >s; RUN python3 -S s ::: 1 2; cat r""",
+     "0\n1\n0\n2\n", 0, QUIET),
+    (f"echo '{ROTATING}' >s; RUN python3 -S s ::: 1 2; cat r", "1\n2\n", 0, QUIET),
     # Each attempt adds its lines once, and the next finds its files.
     ("RUN --retries 2 'echo {} >>r; [ -s m{} ] || ! echo 1 >m{}' ::: 1 2 3; sort r",
      "1\n1\n2\n2\n3\n3\n", 0, None),
@@ -60,7 +69,16 @@ LINES = [
      "1\n1\n1\n", 0, QUIET),
     ("echo 0 >n; RUN '[ {} = 1 ] || { " + COUNT + "; }' ::: 1 2; cat n", "2\n", 0, QUIET),
     ("RUN '[ -d o ] || mkdir o; echo {} >>o/r' ::: 1 2; cat o/r", "1\n2\n", 0, QUIET),
+    ("RUN '[ -e n ] || echo 7 >n; cat n; : {}' ::: 1 2", "7\n7\n", 0, QUIET),
+    ("RUN 'echo 0 >status; : {}' ::: 1 2", "", 0, QUIET),
     # Reading and then changing.
+    (f"RUN '{COUNT}' ::: 1 1", "", 255, "read and then changed n"),
+    (f"RUN '[ -e n ] || echo 0 >n; {COUNT}' ::: 1 1", "", 255, "read and then changed n"),
+    (f"""printf "{BYTES.replace("%s", "not f.tell()")}" >s; RUN python3 -S s ::: 1 2""", "", 255,
+     "header line"),
+    (f"mkdir o; echo 0 >o/r; echo o >.pvmignore; echo '{RMTREE}' >s"
+     "; RUN 'python3 -S s; mkdir o; echo {} >>o/r' ::: 1; echo $?; cat o/r", "255\n0\n", 0,
+     "without having your version"),
     ("mkdir o; echo 0 >o/r; echo o >.pvmignore"
      "; RUN '[ -d o ] && rm -r o; mkdir o; echo {} >>o/r' ::: 1; echo $?; cat o/r", "255\n0\n", 0,
      "without having your version"),
@@ -172,8 +190,13 @@ def test_r_overwrites_unless_it_checks_for_the_file(corner):
     assert re.findall(r"(\w+), which job", done.err) == ["d"]
 
 
-@pytest.mark.parametrize("is_empty", ["ftell(file) == 0", "!fstat(fileno(file), &s) && !s.st_size"])
-def test_a_header_for_an_empty_file_is_not_repeated(corner, is_empty):
+@pytest.mark.parametrize("compiler, is_empty", [
+    ("cc", BY_TELL), ("cc", BY_SIZE), ("cc -static", BY_TELL), ("cc -static", BY_SIZE),
+    pytest.param("musl-gcc -static", BY_SIZE, marks=pytest.mark.full)])
+def test_a_header_for_an_empty_file_is_not_repeated(corner, compiler, is_empty):
+    """Equal first lines alone are no header."""
+    if not shutil.which(compiler.split()[0]):
+        pytest.skip("it needs musl-tools")
     corner.write("w.c", """
         #include <stdio.h>
         #include <sys/stat.h>
@@ -181,10 +204,11 @@ def test_a_header_for_an_empty_file_is_not_repeated(corner, is_empty):
             struct stat s;
             FILE *file = fopen("r", "a");
             fprintf(file, "%%s%%s\\n", %s ? "h\\n" : "", words[1]);
+            fputs("same\\n", fopen("log", "a"));
         }""" % is_empty)
     run = "pvm run -kj1 --only-hosts -S north ./w :::"
-    corner.sh(f"cc w.c -o w; {run} 1 2", status=255, err="write the header line beforehand")
-    corner.sh(f"{run} 3 4; cat r", "h\n1\n3\n4\n")
+    corner.sh(f"{compiler} w.c -o w; {run} 1 2", status=255, err="write the header line beforehand")
+    corner.sh(f"{run} 3 4; cat r log", "h\n1\n3\n4\n" + "same\n" * 4)
 
 
 def test_jobs_here_and_in_copies_append_at_once(corner):

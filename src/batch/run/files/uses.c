@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 enum { TICK_US = 20 * US_PER_MS }; /* the times of files lag behind the clock */
+enum { START_BYTES = 32 };
 
 /* ---- entries ---- */
 
@@ -109,19 +110,39 @@ static unsigned set_of_claimed(struct uses *uses, const struct open_entry *entry
     return is_blind ? USE_CHANGES | USE_REPLACES : unclaimed;
 }
 
-/* ---- builds ---- */
+/* ---- builds and counters ---- */
+
+/* Returns the first bytes of the file as a text, which is empty after an error. */
+static const char *read_start(const char *path, char start[START_BYTES])
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const ssize_t length = fd < 0 ? 0 : read(fd, start, START_BYTES - 1);
+    if (fd >= 0)
+        close(fd);
+    start[MAX_OF(length, 0)] = '\0';
+    return start;
+}
 
 /* make looks for what it builds, and any job's build will do. They differ by the copy's path. */
 static bool is_compiled(const char *path)
 {
-    char start[8] = {};
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
+    char start[START_BYTES];
+    read_start(path, start);
+    return str_has_prefix(start, "\177ELF") || str_has_prefix(start, "!<arch>\n");
+}
+
+/* Jobs that all miss a counter and begin it make equal files, as do those that all build an index.
+ * But a counter holds only a number, and unlike a stored result it is not written just once and
+ * then read. cp and tar create their files exclusively. */
+static bool is_counter(const struct open_entry *entry, const char *path, const struct stat *status)
+{
+    char start[START_BYTES], *end;
+    if (!(entry->flags & OPEN_HAS_MISSED) || status->st_size >= START_BYTES ||
+        entry->flags & (OPEN_HAS_EXCLUDED | OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_APPENDED) ||
+        (entry->flags & OPEN_HAS_READ && entry->write_count <= 1))
         return false;
-    const bool is_read = read(fd, start, sizeof(start)) == sizeof(start);
-    close(fd);
-    return is_read && (memcmp(start, "\177ELF", strlen("\177ELF")) == 0 ||
-                       memcmp(start, "!<arch>\n", sizeof(start)) == 0);
+    (void)strtoll(read_start(path, start), &end, 10);
+    return end > start && (off_t)(end + strspn(end, " \t\r\n") - start) == status->st_size;
 }
 
 /* ---- removals ---- */
@@ -220,7 +241,8 @@ static unsigned set_of_flags(uint32_t flags)
 }
 
 /* The job has opened a missing file in a way that would have kept another job's contents. The
- * record does not tell whether it has read that file before or after it emptied it. */
+ * record does not tell whether it has read that file before or after it emptied it. A look at a
+ * file to which it only appends can tell no more than the length. */
 static unsigned set_of_ensured(const struct open_entry *entry, unsigned set)
 {
     const uint32_t flags = entry->flags;
@@ -231,7 +253,9 @@ static unsigned set_of_ensured(const struct open_entry *entry, unsigned set)
     const bool has_looked_early = flags & OPEN_HAS_LOOKED &&
                                   entry->moments[OPEN_LAST_LOOK].tick <
                                       entry->moments[OPEN_LAST_CHANGE].tick;
-    return has_looked_early ? USE_MISSES : 0;
+    if (!has_looked_early)
+        return 0;
+    return set & USE_APPENDS && !(set & USE_REPLACES) ? USE_MEASURES : USE_MISSES;
 }
 
 /* An empty file that the job has only made sure of, as for flock(1), is the same in any order. */
@@ -261,6 +285,8 @@ static unsigned set_of_entry(struct uses *uses, const struct open_entry *entry, 
     if (is_new && set & USE_MISSES && !(set & (USE_APPENDS | USE_CLAIMS | USE_LOCKS)) &&
         is_compiled(path))
         return USE_CHANGES | USE_REPLACES;
+    if (is_new && entry && is_counter(entry, path, status))
+        set |= USE_READS;
     return is_new && status->st_size == 0 ? narrow_to_empty(set) : set;
 }
 

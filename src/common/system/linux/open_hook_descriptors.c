@@ -92,6 +92,19 @@ static unsigned count_routine_questions(const void *caller)
     return library_is_in_program(caller) ? 0 : 1;
 }
 
+/* Python's open() asks four times for a text file, but less often for a binary one. In Python
+ * 3.6 to 3.13 its later questions come from at most 32 bytes higher in the stack than its second,
+ * and a script's tell() of a binary file from at least 384. */
+static bool is_asked_by_script(unsigned count)
+{
+    constexpr uintptr_t margin_bytes = 256;
+    static thread_local uintptr_t second_frame __attribute__((tls_model("initial-exec")));
+    const uintptr_t frame = (uintptr_t)__builtin_frame_address(0);
+    if (count == 2)
+        second_frame = frame;
+    return Py_IsInitialized && count > 2 && frame > second_frame + margin_bytes;
+}
+
 /* A program may write a header line because of the answer. R asks by itself at many points. */
 static void note_question(int fd, const void *caller)
 {
@@ -100,7 +113,7 @@ static void note_question(int fd, const void *caller)
         return;
     const int saved_errno = errno;
     const unsigned count = tracks_count_question(library_view(), fd);
-    if (count > 0 && count > count_routine_questions(caller))
+    if (count > 0 && (is_asked_by_script(count) || count > count_routine_questions(caller)))
         notes_event(library_view(), id, OPEN_MEASURES);
     errno = saved_errno;
 }

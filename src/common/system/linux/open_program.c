@@ -8,6 +8,7 @@
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -59,9 +60,8 @@ static bool has_loader(const struct program_file *file)
     return false;
 }
 
-/* Go makes its own system calls, even if it is linked with the C library. Its note can be turned
- * off, but the names of its sections remain even in a stripped file. */
-static bool is_written_in_go(const struct program_file *file)
+/* The names of the sections remain even in a stripped file. */
+static bool has_section(const struct program_file *file, const char *one, const char *other)
 {
     const Elf64_Ehdr *head = &file->head.elf;
     char names[HEAD_BYTES];
@@ -73,10 +73,17 @@ static bool is_written_in_go(const struct program_file *file)
         return false;
     names[size] = '\0';
     for (const char *name = names; name < names + size; name += strlen(name) + 1) {
-        if (strcmp(name, ".go.buildinfo") == 0 || strcmp(name, ".noptrdata") == 0)
+        if (strcmp(name, one) == 0 || (other && strcmp(name, other) == 0))
             return true;
     }
     return false;
+}
+
+/* Go makes its own system calls, even if it is linked with the C library. Its note can be turned
+ * off. */
+static bool is_written_in_go(const struct program_file *file)
+{
+    return has_section(file, ".go.buildinfo", ".noptrdata");
 }
 
 /* The dynamic loader looks like a static program, but preloads the library. Python runs ldconfig to
@@ -174,6 +181,28 @@ enum program_way program_examine(struct view *view, struct path_at at, bool is_f
     }
     errno = saved_errno;
     return way;
+}
+
+/* The streams of glibc, which has that note, seek the end and then ask for the size of a block. */
+unsigned program_count_routine_questions(const struct view *view, const char *path)
+{
+    constexpr unsigned of_glibc = 2;
+    struct program_file file = {.view = view};
+    unsigned count = of_glibc;
+    file.fd = view->call(SYS_openat, (long)AT_FDCWD, path, (long)(O_RDONLY | O_CLOEXEC));
+    if (file.fd < 0)
+        return UINT_MAX;
+    if (read_at(&file, &file.head.elf, sizeof(file.head.elf), 0) &&
+        file.head.elf.e_ident[EI_CLASS] == ELFCLASS64) {
+        if (is_written_in_go(&file))
+            count = 0;
+        else if (has_loader(&file))
+            count = UINT_MAX;
+        else
+            count = has_section(&file, ".note.ABI-tag", nullptr) ? of_glibc : 0;
+    }
+    view->call(SYS_close, file.fd);
+    return count;
 }
 
 /* ---- the choice ---- */

@@ -20,6 +20,10 @@ enum program_way program_examine(struct view *view, struct path_at at, bool is_f
 /* The same for a start, which also needs the library or the helper within its reach. */
 enum program_way program_choose(struct view *view, int directory, const struct open_start *start);
 
+/* How often the program at |path| asks by routine for the length of a file that it has opened for
+ * appending. It is UINT_MAX for one that has a loader, unless that is written in Go. */
+unsigned program_count_routine_questions(const struct view *view, const char *path);
+
 /* The size of the |room| that program_prepare() needs, which is aligned as a pointer. */
 size_t program_room(const struct view *view, enum program_way way, const struct open_start *start);
 /* With |hides|, the program will not see the variables if |start| lacks them. */

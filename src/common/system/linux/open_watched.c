@@ -17,7 +17,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-enum { PAGE_BYTES_MIN = 4096, PROC_PATH_BYTES = 64 };
+enum { PAGE_BYTES_MIN = 4096, PROC_PATH_BYTES = 64, APPENDS_MAX = 64 };
 
 /* A file that a process has open or mapped. */
 struct hold {
@@ -251,14 +251,68 @@ void watched_end(struct view *view)
     note_exit(view, 0);
 }
 
+/* ---- questions for a file's length ---- */
+
+/* The files that were last opened for appending while they were empty. */
+static struct append {
+    uint32_t id; /* 0 = none */
+    unsigned question_count;
+} appends[APPENDS_MAX];
+static size_t append_count; /* ever */
+
+static struct append *find_append(uint32_t id)
+{
+    ARRAY_EACH(append, appends, APPENDS_MAX)
+        if (append->id == id)
+            return append;
+    return nullptr;
+}
+
+static void note_append(uint32_t id, const char *path)
+{
+    struct stat status;
+    if (!id || (stat(path, &status) == 0 && status.st_size > 0))
+        return;
+    struct append *known = find_append(id);
+    *(known ? known : &appends[append_count++ % APPENDS_MAX]) = (struct append){.id = id};
+}
+
+/* A program may write a header line because of the answer. */
+static void note_question(struct view *view, pid_t thread, int fd)
+{
+    char link[PROC_PATH_BYTES], path[PATH_MAX];
+    struct stat status;
+    write_link(thread, fd, link);
+    if (append_count == 0 || stat(link, &status) < 0 || !S_ISREG(status.st_mode) ||
+        status.st_size > 0 || read_link(link, path) == 0 || !view_enter(view))
+        return;
+    const uint32_t id = names_find(view, (struct path_at){AT_FDCWD, path}, 0);
+    struct append *append = id ? find_append(id) : nullptr;
+    (void)snprintf(link, sizeof(link), "/proc/%d/exe", thread);
+    if (append && ++append->question_count > program_count_routine_questions(view, link))
+        view_note(view, id, OPEN_MEASURES);
+    view_leave(view);
+}
+
+static bool is_question(const struct watched_call *made)
+{
+    if (made->is_i386)
+        return made->number == I386_FSTAT64 || made->number == I386_LSEEK ||
+               made->number == I386_LLSEEK;
+    return made->number == SYS_fstat || made->number == SYS_lseek;
+}
+
 /* ---- calls ---- */
 
 static void note_call(struct view *view, pid_t thread, struct call call)
 {
     char path[PATH_MAX], source[PATH_MAX];
     const bool may_be_empty = call.kind != CALL_OPEN && call.kind != CALL_LOOK;
-    if (!take_path(view, thread, &call.at, may_be_empty, path))
+    if (!take_path(view, thread, &call.at, may_be_empty, path)) {
+        if (call.kind == CALL_LOOK && call.at.directory != AT_FDCWD) /* another form of fstat() */
+            note_question(view, thread, call.at.directory);
         return;
+    }
     if (call.source.path && !take_path(view, thread, &call.source, false, source))
         call.source.path = nullptr;
     if (call.source.path && strncmp(source, "/proc/", strlen("/proc/")) == 0)
@@ -268,6 +322,8 @@ static void note_call(struct view *view, pid_t thread, struct call call)
         return;
     }
     notes_foresee(view, &call);
+    if (call.kind == CALL_OPEN && call.flags & O_APPEND)
+        note_append(call.id, path);
     if (call.kind == CALL_OPEN)
         note_opened(view, thread, call.id, call.flags);
 }
@@ -296,6 +352,8 @@ void watched_note(struct view *view, const struct watched_call *made)
         note_close(view, made->thread, (int)made->arguments[0]);
     } else if (made->number == (made->is_i386 ? I386_EXIT_GROUP : SYS_exit_group)) {
         note_exit(view, process_of(made->thread));
+    } else if (is_question(made)) {
+        note_question(view, made->thread, (int)made->arguments[0]);
     } else if (!known) {
         note_record_lock(view, made);
     } else if (calls_decode(known, made->arguments, &call, &how)) {

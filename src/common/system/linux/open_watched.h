@@ -10,6 +10,9 @@
 enum {
     I386_EXIT_GROUP = 252,
     I386_CLOSE = 6,
+    I386_LSEEK = 19,
+    I386_LLSEEK = 140,
+    I386_FSTAT64 = 197,
     I386_FCNTL = 55,
     I386_FCNTL64 = 221,
     I386_SETLK64 = 13,
@@ -25,7 +28,8 @@ struct watched_call {
     unsigned long arguments[CALL_ARGUMENTS];
 };
 
-/* Besides system_calls[], it takes the locks of fcntl(), close() and exit_group(). */
+/* Besides system_calls[], it takes fstat(), lseek(), the locks of fcntl(), close() and
+ * exit_group(). */
 void watched_note(struct view *view, const struct watched_call *made);
 /* All programs have ended. */
 void watched_end(struct view *view);

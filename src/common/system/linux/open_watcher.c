@@ -95,6 +95,22 @@ static void add_notified(struct filter *filter, int value)
     add(filter, BPF_RET | BPF_K, RETURN_NOTIFY, 0);
 }
 
+static void add_load_argument(struct filter *filter, size_t index)
+{
+    const size_t low_half = own_header.e_ident[EI_DATA] == ELFDATA2LSB ? 0 : sizeof(uint32_t);
+    add_load(filter, offsetof(struct call_data, arguments) + index * sizeof(uint64_t) + low_half);
+}
+
+/* A seek from the start asks nothing, and some programs make very many. */
+static void add_seeks(struct filter *filter, int number, size_t origin_index)
+{
+    add(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)number, 6);
+    add_load_argument(filter, origin_index);
+    add_notified(filter, SEEK_CUR);
+    add_notified(filter, SEEK_END);
+    add(filter, BPF_RET | BPF_K, RETURN_ALLOW, 0);
+}
+
 /* Go calls fcntl() several times for each file, so only its locks are passed on. */
 static void add_locks(struct filter *filter, int number, bool is_i386)
 {
@@ -104,9 +120,8 @@ static void add_locks(struct filter *filter, int number, bool is_i386)
                             OWN_DESCRIPTION_SETLKW,
                             is_i386 ? I386_SETLK64 : F_SETLK,
                             is_i386 ? I386_SETLKW64 : F_SETLKW};
-    const size_t low_half = own_header.e_ident[EI_DATA] == ELFDATA2LSB ? 0 : sizeof(uint32_t);
     add(filter, BPF_JMP | BPF_JEQ | BPF_K, (uint32_t)number, 2 * ARRAY_LEN(commands) + 2);
-    add_load(filter, offsetof(struct call_data, arguments[1]) + low_half);
+    add_load_argument(filter, 1);
     ARRAY_EACH(command, commands, ARRAY_LEN(commands))
         add_notified(filter, *command);
     add(filter, BPF_RET | BPF_K, RETURN_ALLOW, 0);
@@ -127,6 +142,10 @@ static void add_processor(struct filter *filter, uint32_t processor)
         add_notified(filter, is_i386 ? I386_CLOSE : SYS_close);
         add_notified(filter, is_i386 ? I386_EXIT_GROUP : SYS_exit_group);
     }
+    add_notified(filter, is_i386 ? I386_FSTAT64 : SYS_fstat);
+    add_seeks(filter, is_i386 ? I386_LSEEK : SYS_lseek, 2);
+    if (is_i386)
+        add_seeks(filter, I386_LLSEEK, 4);
     add_locks(filter, is_i386 ? I386_FCNTL : SYS_fcntl, is_i386);
     if (is_i386)
         add_locks(filter, I386_FCNTL64, true);
