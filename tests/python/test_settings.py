@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A script's changes to its own modules reach the workers, as with ProcessPoolExecutor."""
+"""A script's changes to its modules and packages reach the workers, as with ProcessPoolExecutor."""
 import random
 
 import pytest
@@ -91,6 +91,39 @@ def test_each_call_has_the_settings_of_its_submit(vm):
         with pvm.Executor(1, job="j", store="store") as ex:
             print(ex.submit(cfg.scale, 3).result(), pvm.actor(cfg.Model).cost().result())
     """) == "20 2 60 ('a5', 4.0)\n90 1\n"
+
+
+def test_settings_in_installed_packages_reach_the_workers(vm):
+    vm.write("site-packages/tool/__init__.py", "K, HOOK, LOG = 1, None, None")
+    vm.write("site-packages/tool/config.py",
+             "import threading; TABLE, LOCK = {'a': 1}, threading.Lock()")
+    vm.env["PYTHONPATH"] += f":{vm.tmp}/site-packages"
+    assert vm.python("""
+        import decimal, numpy, pvm, sys, tool
+        from tool.config import TABLE
+        def show(_):
+            import decimal, numpy, tool.config
+            with tool.config.LOCK:
+                return (tool.K, tool.HOOK(), tool.config.TABLE, str(decimal.Decimal(1) / 3),
+                        numpy.geterr()["divide"])
+        def start(): tool.K = 7
+        tool.K, tool.HOOK, tool.LOG = 100, lambda: 2, open("log", "w")
+        if len(sys.argv) > 1:
+            tool.config.LOCK = None
+        else:
+            TABLE["a"] += 1
+        decimal.getcontext().prec = 3
+        numpy.seterr(divide="raise")
+        with pvm.Executor(1) as ex:
+            print(*ex.submit(show, 0).result())
+            numpy.seterr(divide="warn")
+            print(*next(ex.map(show, [0])))
+            print(ex.submit(lambda: tool.LOG.write("x")).exception())
+        with pvm.Executor(1, initializer=start) as ex:
+            print(*[next(ex.map(show, [0]))[0] for _ in "12"])
+    """) == (
+        "100 2 {'a': 2} 0.333 raise\n100 2 {'a': 2} 0.333 warn\nthe script has changed tool.LOG, "
+        "which cannot be pickled; make that change in the initializer\n7 7\n")
 
 
 def test_what_each_process_makes_for_itself_stays_there(vm):

@@ -3,7 +3,7 @@
 import os
 import sys
 from collections.abc import Callable
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, PathFinder
 from types import ModuleType
 from typing import Any
 
@@ -24,8 +24,8 @@ class _Watch:
             return spec
         return None
 
-    def create_module(self, spec: ModuleSpec) -> None:
-        return None
+    def create_module(self, spec: ModuleSpec) -> Any:
+        return self._loader.create_module(spec)
 
     def exec_module(self, module: ModuleType) -> None:
         assert module.__spec__
@@ -57,9 +57,11 @@ def find_on_host(name: str, path: Any) -> ModuleSpec | None:
     return None
 
 
-def on_import(name: str, action: Action) -> None:
-    """Calls action(module) when the module has been imported, or at once if it is there."""
+def on_import(name: str, action: Action, is_checked: bool = False) -> None:
+    """Calls action(module) when the module has been imported, or at once if it is there. With
+    `is_checked`, the finders that compare a host's packages still see that import."""
     if name in sys.modules:
         action(sys.modules[name])
     else:
-        sys.meta_path.insert(0, _Watch(name, action))
+        finders: list[Any] = sys.meta_path
+        finders.insert(finders.index(PathFinder) if is_checked else 0, _Watch(name, action))

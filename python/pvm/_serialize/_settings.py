@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Repeats in the workers what the program has changed in its own modules (_api/_module_state.py).
+"""Repeats in the workers what the program has changed in its own modules (_api/_module_state.py),
+and in installed packages (_package_settings.py).
 
 The changes of one module travel with every call, like a global of the script that is named after
 the module. A worker applies them once it has imported that module. Before each stage it imports the
@@ -26,15 +27,16 @@ from .._api import _module_state, _pickling
 from .._api._module_state import ABSENT, DICTS, Change, State, Step, Trail, attributes_of
 from .._api._pickling import ATOMS, Reduced
 from .._base._arrays import is_array
+from .._base._imported import on_import
 from .._base._locks import RLock
+from . import _package_settings
 from ._module_merge import note_replaced
+from ._package_settings import Path, Setting
 from ._sources import imports
 
 SUFFIX = ".*"  # behind the name of a module, for the name of its Settings among the globals
 ON_DEMAND_BYTES_MAX = 1 << 20  # a worker makes a larger value sooner than it gets it
-SET, REMOVE, REFILL = range(3)
-
-Path = tuple[tuple[bool, Any], ...]  # a Trail of plain tuples
+SET, REMOVE, REFILL, REPEAT = range(4)  # the value of the last is a Setting
 
 
 class Assignment(NamedTuple):
@@ -53,6 +55,7 @@ class Stage(NamedTuple):
 class Settings(NamedTuple):
     module: str
     stages: tuple[Stage, ...]
+    is_installed: bool = False
 
     @property
     def uses_script(self) -> bool:
@@ -241,6 +244,20 @@ def _facts_of(state: State) -> tuple[set[str], set[str]]:
     return _facts[name][1]
 
 
+def _pack_package(package: str, settings: list[Setting],
+                  can_send: Callable[[object], bool]) -> Settings:
+    assignments = []
+    for setting in settings:
+        trail = (False, setting.module), *setting.trail
+        if not (_plain(setting) or can_send(setting)):
+            if not setting.is_certain:
+                continue
+            setting = setting._replace(value=Unsent(_title(setting.module, setting.trail)))
+        data = _plain([trail, setting])
+        assignments.append(Assignment(trail, REPEAT, data or setting, bool(data)))
+    return Settings(package, (Stage(0, (), _plain(assignments) or assignments),), True)
+
+
 class Outbox:
     """The Settings of this process, by their names among the globals."""
 
@@ -248,6 +265,7 @@ class Outbox:
         self.values: dict[str, Settings] = {}  # a new dict after each change
         self.uses_script = False
         self._packed: dict[str, tuple[State, int]] = {}
+        self._of_packages: dict[str, Settings] = {}
         self._lock = RLock()
 
     def update(self, is_thorough: bool, can_send: Callable[[object], bool]) -> None:
@@ -260,11 +278,22 @@ class Outbox:
                 state, script = imports.unseen.pop()
                 if changes := _changed_unseen(state, script):
                     state.note(changes)
-            if _module_state.take_news():
+            has_package_news = is_thorough and self._look_at_packages(can_send)
+            if _module_state.take_news() or has_package_news:
                 self._pack(can_send)
 
+    def _look_at_packages(self, can_send: Callable[[object], bool]) -> bool:
+        """True if there may be a change."""
+        found = {package + SUFFIX: _pack_package(package, settings, can_send)
+                 for package, settings in _package_settings.find().items()
+                 if package not in _module_state.states}
+        if not any(each.uses_script for each in found.values()) and found == self._of_packages:
+            return False
+        self._of_packages = found
+        return True
+
     def _pack(self, can_send: Callable[[object], bool]) -> None:
-        values = dict(_received)
+        values = _received | self._of_packages
         for name, state in list(_module_state.states.items()):
             if self._packed.get(name) == (state, state.version):
                 values[name + SUFFIX] = self.values[name + SUFFIX]
@@ -339,6 +368,9 @@ def _assign(module: str, stage: int, assignment: Assignment) -> None:
         assert isinstance(value, bytes)
         value = pickle.loads(value)[1]
     _applied[module, trail] = stage, assignment.value if is_pickled else None
+    if action == REPEAT:
+        assert isinstance(value, Setting)
+        return value.repeat(value.module, value.trail, value.value)
     owner = _part_at(module, trail[:-1])
     is_item, key = trail[-1]
     if action == REFILL and _refill(owner[key] if is_item else getattr(owner, key, None), value):
@@ -364,9 +396,10 @@ def _apply(module: str, stage: Stage) -> None:
     for assignment in pickle.loads(assignments) if isinstance(assignments, bytes) else assignments:
         try:
             _assign(module, stage.number, assignment)
-        except (LookupError, AttributeError, TypeError) as error:
+        except (LookupError, AttributeError, TypeError, ValueError) as error:
+            title = _title("" if assignment.action == REPEAT else module, assignment.trail)
             raise errors.BadType(
-                f"the script has changed {_title(module, assignment.trail)}, which a worker cannot "
+                f"the script has changed {title.lstrip('.')}, which a worker cannot "
                 f"repeat ({error!r}); make that change in the initializer", "submit") from None
 
 
@@ -384,7 +417,10 @@ def apply_due() -> None:
 
 
 def receive(settings: Settings) -> None:
+    is_new = settings.module not in _pending
     _pending[settings.module] = list(settings.stages)
+    if is_new and settings.is_installed:
+        on_import(settings.module, lambda _: apply_due(), is_checked=True)
     _received[settings.module + SUFFIX] = settings
     outbox.values = outbox.values | _received
 
