@@ -99,6 +99,25 @@ def test_a_changed_input_file_is_refused(vm):
     assert run(stored_values=True) == "ab"
 
 
+def test_an_input_that_only_c_code_or_another_program_opens_is_noticed(vm):
+    def read(name):
+        import ctypes
+        import subprocess
+        return subprocess.getoutput("cat b") if name == "b" else ctypes.CDLL(None).open(b"a", 0) > 0
+
+    def run():
+        with pvm.Executor(1, job="j", store="store") as ex:
+            return list(ex.map(read, "ab"))
+
+    if not vm.build.is_linux():
+        pytest.skip("it needs the record of Linux")
+    vm.write("a", "a"), vm.write("b", "b")
+    assert run() == [True, "b"]
+    vm.write("a", "x"), vm.write("b", "x")
+    with pytest.raises(ValueError, match="other values of a, b"):
+        run()
+
+
 class Fatal(_store.Batch):
     """Ends the leader that reads it."""
 

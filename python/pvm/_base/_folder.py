@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 VARIABLE = "PVMFOLDER"
 HERE, ORIGIN, COPY, WATCHED, UNWATCHED, PAUSED, RECORD = (
     VARIABLE + end for end in ("HERE", "ORIGIN", "COPY", "WATCHED", "UNWATCHED", "PAUSED", "OPENS"))
+PROVED = VARIABLE + "PROVED"  # src/batch/run/copies/entry.c
 SCRIPTS = "PVM_SCRIPT_FOLDERS"  # JSON: the spawner's current folder, then its names_of() the top
 
 P = ParamSpec("P")

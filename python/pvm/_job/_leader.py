@@ -25,7 +25,7 @@ from .._api import _protocol as p
 from .._api._digest import digest
 from .._api._pickling import Parts
 from .._api._starts import Starts
-from .._base import _host_marks, _launch, _lifetime, _session
+from .._base import _folder, _host_marks, _launch, _lifetime, _session
 from .._deploy._installer import Place, Installer, Unfit, is_local
 from .._pool._call import Call, Options
 from .._pool._engine import Engine
@@ -175,9 +175,14 @@ class JobEngine(Engine):
     def origin_on(self, host: str) -> Origin:
         origin = self.origin
         assert origin.job_files
-        if host in origin.job_files.sharing_hosts or self.spawner.has_own_directory(host):
-            return origin
         variables = [origin.job_files.address, *self.variables_for_record(host)]
+        if host in origin.job_files.sharing_hosts:
+            if "*" in origin.per_host or f"{_folder.UNWATCHED}=1".encode() in variables:
+                return origin
+            return origin._replace(
+                variables=[*origin.variables, *variables, f"{_folder.PROVED}=1".encode()])
+        if self.spawner.has_own_directory(host):
+            return origin
         return origin._replace(variables=origin.variables + variables, is_bare=True)
 
     def show(self, tag: int, content: Any) -> None:

@@ -29,6 +29,7 @@ from ._uses import CHANGE, LISTING, MISS, READ, Audited, Changes, Recorded, Uses
 
 REMEDY = ("a job gets no copy of your directory, so pass the data as arguments and results, use a "
           "shared disk, or accept the host's own files with per_host=")
+_OF_SYSTEM = "/proc/", "/sys/", "/dev/", "/etc/", "/usr/", "/bin/", "/sbin/", "/lib/", "/lib64/"
 
 
 class Inputs(NamedTuple):
@@ -40,10 +41,12 @@ class Inputs(NamedTuple):
 
 
 def _remove_own_files(top: str, record: str, pid: int) -> None:
-    if os.getpid() == pid and os.path.basename(top).startswith(".calls-"):
+    if os.getpid() != pid:
+        return
+    if os.path.basename(top).startswith(".calls-"):
         shutil.rmtree(top, ignore_errors=True)
-        with suppress(OSError):
-            os.remove(record)
+    with suppress(OSError):
+        os.remove(record)
 
 
 class InJob:
@@ -56,15 +59,16 @@ class InJob:
         self._source: Recorded | Audited = (
             Recorded() if self._top and _core.open_record() else
             Audited(self._top or os.devnull, sees_looks=bool(self._top)))
+        # The record adds what C code and other programs open, but lacks root's files.
+        self._below_python = Recorded() if not self._top and _core.open_record() else None
         self._changes = Changes(self._top) if self._top else None
         self._inputs = Inputs({}, [], [])
         self._outside: Uses = {}  # of the running call
         self._told: dict[str, _folder.Version] = {}
         # The private directory lies in a tree that repeats the user's path.
         self._root = self._top.removesuffix(os.getenv(_folder.ORIGIN, "").rstrip("/"))
-        if self._top:
-            atexit.register(_remove_own_files, self._root, os.getenv(_folder.RECORD, ""),
-                            os.getpid())
+        self._record = os.getenv(_folder.RECORD, "")
+        atexit.register(_remove_own_files, self._root, self._record, os.getpid())
 
     def begin(self) -> None:
         pass
@@ -110,8 +114,9 @@ class InJob:
 
     def _note_inputs(self, uses: Uses) -> None:
         for path, kinds in uses.items():
-            if ("/." in path or path.startswith(("/proc/", "/sys/", "/dev/", "/etc/", "/usr/")) or
-                    is_installed(path) or _folder.lies_in(path, sys.prefix)):
+            if ("/." in path or path.startswith(_OF_SYSTEM) or is_installed(path) or
+                    _folder.lies_in(path, sys.prefix) or
+                    (self._record and _folder.lies_in(path, os.path.dirname(self._record)))):
                 continue
             if kinds & CHANGE:
                 self._inputs.changed.append(path)
@@ -139,6 +144,8 @@ class InJob:
     def report(self, number: int, has_ended: bool = True) -> None:
         with self._lock:
             uses = self._source.take()
+            for path, kinds in self._below_python.take().items() if self._below_python else ():
+                uses[path] = uses.get(path, 0) | kinds
             if self._top and (problem := self._find_problem(uses, has_ended)):
                 self._reject(problem)
             elif self._top:

@@ -63,6 +63,7 @@ struct open_record {
     bool wants_hook;               /* else tasks only sign in */
     bool is_served;                /* other hosts mount the working directory: --share-folder */
     _Atomic uint32_t unwritten;    /* then the offset of the first entry that met a full disk */
+    bool only_preloads;            /* a program that would need seccomp runs unwatched */
     _Atomic uint32_t task_count;   /* that have signed in */
     _Atomic uint32_t lowest_rank;  /* UINT32_MAX = unknown */
     _Atomic uint32_t gap;          /* the first enum open_gap; |gap_program| belongs to it */

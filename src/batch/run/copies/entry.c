@@ -32,6 +32,8 @@
 
 extern char **environ;
 
+#define FOLDER_PROVED "PVMFOLDERPROVED" /* the host of a Python job's worker shares the folder */
+
 enum { EXIT_NOT_STARTED = 127 };
 
 struct entry {
@@ -118,6 +120,23 @@ static void find_folder(struct entry *entry, const char *self)
                   "let it wait for this task, or spawn without the variable " FOLDER_VARIABLE);
     }
     strbuf_fini(&text);
+}
+
+/* Such a worker starts as if it had no folder, and its record only tells a job's inputs. Seccomp
+ * would take setuid from programs on the user's own computer. Nothing in /proc is recorded, so all
+ * names are absolute. */
+static void watch_in_place(struct entry *entry)
+{
+    entry->is_waived = true;
+    unsetenv(FOLDER_PROVED);
+    if (!watch_is_supported())
+        return;
+    const int error = watch_open(&entry->watch, &(struct watch_plan){.directory = "/proc"});
+    if (error)
+        text_fail(&entry->error, "no record of its files: %s; make room in the temporary directory",
+                  strerror(error));
+    else
+        entry->watch.record->only_preloads = true;
 }
 
 /* No service outlives the script of a Python job, so its worker gets a directory and a record of
@@ -455,6 +474,8 @@ int entry_main(char **argv)
     entry.value = getenv(FOLDER_VARIABLE);
     if (!folder_address_parse(&entry.address, entry.value))
         text_fail(&entry.error, FOLDER_VARIABLE " is damaged; leave that variable as it is");
+    else if (entry.address.tid == 0 && getenv(FOLDER_PROVED))
+        watch_in_place(&entry);
     else if (entry.address.tid == 0)
         find_folder_alone(&entry);
     else

@@ -238,6 +238,8 @@ enum program_way program_choose(struct view *view, int directory, const struct o
         return way;
     if (strcmp(path, "/proc/self/exe") == 0) /* the loader, if that has started this program */
         way = PROGRAM_BY_LIBRARY;
+    if (way == PROGRAM_BY_SECCOMP && record->only_preloads)
+        return give_up(view, OPEN_GAP_NO_SECCOMP, path);
     const int saved_errno = errno;
     const bool has_recorder = way == PROGRAM_BY_LIBRARY
                                   ? is_within_reach(view, record->library, R_OK)
