@@ -201,6 +201,8 @@ class Machine:
             PVM_DPATH=str(build.pvmd), LC_ALL="C", PVM_PATIENCE=str(PATIENCE),
             PVM_SCOPE="off", LD_LIBRARY_PATH=str(build.lib),
             PVM_PATH=":".join(str(p) for p in (build.helpers, build.examples)))
+        if not build.is_linux():
+            keep["PVM_UNWATCHED"] = "1"
         keep.update(environment or {})
         self.env = keep
         self.makes_sessions = True  # one for each program that it starts

@@ -6,6 +6,7 @@
 #include "os/ignore.h"
 #include "os/spawn.h"
 #include "run/verdict/ownership.h"
+#include "settings/settings.h"
 #include "system/file.h"
 #include "system/open_hook.h"
 
@@ -98,6 +99,7 @@ void briefing_make(struct brief *brief, const struct judge_plan *plan)
     char python[PATH_BYTES];
     *brief = (struct brief){.work = plan->work,
                             .keeps_own_packages = plan->keeps_own_packages,
+                            .allows_unwatched = settings_is_on(SETTING_PVM_UNWATCHED),
                             .began_us = clock_wall_us()};
     text_addf(&brief->directory, "%s", plan->directory);
     add_path_of(&brief->home, getenv("HOME"), plan->directory);

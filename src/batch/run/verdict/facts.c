@@ -44,6 +44,7 @@ void brief_write(const struct brief *brief, struct strbuf *bytes)
     wr_u8(&out, BRIEF_FORMAT);
     wr_u8(&out, (uint8_t)brief->work);
     wr_u8(&out, brief->keeps_own_packages);
+    wr_u8(&out, brief->allows_unwatched);
     wr_u8(&out, brief->has_all_entries);
     wr_u64(&out, brief->began_us);
     ARRAY_EACH(text, texts, ARRAY_LEN(texts))
@@ -60,6 +61,7 @@ bool brief_read(struct brief *brief, struct rd bytes)
         return false;
     brief->work = (enum work_kind)work;
     brief->keeps_own_packages = rd_u8(&bytes) != 0;
+    brief->allows_unwatched = rd_u8(&bytes) != 0;
     brief->has_all_entries = rd_u8(&bytes) != 0;
     brief->began_us = rd_u64(&bytes);
     ARRAY_EACH(text, texts, ARRAY_LEN(texts)) {

@@ -11,8 +11,9 @@
 struct brief {
     enum work_kind work;
     bool keeps_own_packages;
-    bool has_all_entries; /* |entries| is complete */
-    uint64_t began_us;    /* since 1970, by her clock */
+    bool allows_unwatched; /* on a system without a recorder */
+    bool has_all_entries;  /* |entries| is complete */
+    uint64_t began_us;     /* since 1970, by her clock */
     struct strbuf directory, home;
     struct strbuf venv, python; /* her active one, and the python3 of her PATH; may be empty */
     /* Word lists. */

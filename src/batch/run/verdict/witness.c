@@ -506,7 +506,7 @@ static struct cursor *cursor_of(struct witness *witness, const struct open_recor
 void witness_testify(struct witness *witness, const struct scene *scene,
                      const struct open_record *record, bool has_ended, struct strbuf *evidence)
 {
-    if (!record || !watch_is_supported())
+    if (!record || (!watch_is_supported() && witness->brief.allows_unwatched))
         return;
     struct cursor *cursor = cursor_of(witness, record);
     const uint32_t count = record->change_count, gap = record->gap;

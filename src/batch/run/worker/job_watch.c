@@ -8,6 +8,7 @@
 #include "run/software/remedy.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
+#include "run/verdict/facts.h"
 #include "system/file.h"
 
 #include <stdlib.h>
@@ -16,18 +17,31 @@
 
 enum { TESTIFY_US = 500 * US_PER_MS };
 
-void watcher_take(struct watcher *watcher, const struct record *record)
+static void take_brief(struct watcher *watcher, struct rd body)
 {
-    struct rd body = record->body;
-    const bool is_possible = record->number == WATCH_LAUNCH ||
-                             (record->number < WATCH_LAUNCH && watch_is_supported());
-    watcher->watching = is_possible ? (enum watching)record->number : WATCH_NOTHING;
-    if (watcher->watching < WATCH_ALL || watcher->brief.length > 0)
-        return;
     const uint32_t length = rd_count(&body, 1);
     if (length > 0)
         text_add(&watcher->per_host, rd_bytes(&body, length), length);
     text_add_rest(&watcher->brief, body);
+}
+
+static bool allows_unwatched(const struct watcher *watcher)
+{
+    struct brief brief;
+    const bool allows = brief_read(&brief, text_reader(&watcher->brief)) && brief.allows_unwatched;
+    brief_fini(&brief);
+    return allows;
+}
+
+void watcher_take(struct watcher *watcher, const struct record *record)
+{
+    watcher->watching = record->number <= WATCH_LAUNCH ? (enum watching)record->number
+                                                       : WATCH_NOTHING;
+    if (watcher->watching >= WATCH_ALL && watcher->brief.length == 0)
+        take_brief(watcher, record->body);
+    if (!watch_is_supported() && (watcher->watching == WATCH_DIRECTORY ||
+                                  (watcher->watching == WATCH_ALL && allows_unwatched(watcher))))
+        watcher->watching = WATCH_NOTHING;
 }
 
 void watcher_forget(struct watcher *watcher)
@@ -96,6 +110,13 @@ void job_watch_begin(const struct watched_job *job)
         brief_console(job);
     if (!has_record(watch))
         return;
+    if (!watch_is_supported()) {
+        watch->watching = WATCH_NOTHING;
+        text_fail(&place->problem, "it does not share your files, and only on 64-bit Linux can PVM "
+                                   "check that jobs get yours; to run them unchecked there, set "
+                                   "PVM_UNWATCHED=1");
+        return;
+    }
     const struct watch_plan plan = {.directory = find_real_path(watch, directory_of(job)),
                                     .seen = place->mounts_folder ? same_path_pwd(&place->folders)
                                                                  : nullptr};
