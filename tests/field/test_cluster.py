@@ -6,6 +6,7 @@ import re
 import pytest
 
 import fakeslurm
+import processes
 import pvmtest
 from pvmtest import wait_until
 
@@ -48,6 +49,13 @@ class Slurm:
 
     def await_empty(self):
         wait_until(lambda: not self.jobs(), "Slurm has no job left")
+
+    def await_released(self):
+        """The holder of an order outlives its daemon, and would wait for a removed Slurm."""
+        mark = f"FAKE_SLURM={self.top}\0".encode()
+        wait_until(lambda: not any("hold_order" in pvmtest.words_of(pid) and
+                                   mark in pvmtest.read_proc(pid, "environ")
+                                   for pid in processes.pids()), "all orders are released")
 
 
 @pytest.fixture

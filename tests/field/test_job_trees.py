@@ -14,7 +14,13 @@ RUN = f"pvm run {THERE}"
 CLUSTER = "pvm run -S 'gate slurm=2' --no-local"
 
 
-@pytest.mark.usefixtures("login")
+@pytest.fixture
+def cluster(login):  # noqa: F811
+    yield
+    login.await_released()
+
+
+@pytest.mark.usefixtures("cluster")
 @pytest.mark.parametrize("options, profile, is_in_home", [
     ("", "", False),
     pytest.param("--retries 2", "", True, marks=pytest.mark.full),
@@ -24,7 +30,7 @@ def test_a_node_takes_its_own_disk_if_it_can(vm, hosts, options, profile, is_in_
     assert ("/pvm-work/" in vm.sh(f"{CLUSTER} {options} ::: pwd").out) == is_in_home
 
 
-@pytest.mark.usefixtures("login")
+@pytest.mark.usefixtures("cluster")
 @pytest.mark.parametrize("mib, copies", [(7, 3), pytest.param(11, 5, marks=pytest.mark.full)])
 def test_all_nodes_together_take_half_of_a_shared_disk(vm, hosts, mib, copies):
     hosts["gate"].as_root(f"mkdir -p /tmp/small; mount -t tmpfs -o size={mib}m none /tmp/small")
