@@ -322,6 +322,13 @@ def test_it_works_with_her_software_in_one_user_namespace(user, hosts):
             "uniq spaces | wc -l", "2\n1\n1\n", err="")
 
 
+@pytest.mark.parametrize("option", ["", pytest.param("--same-path", marks=full)])
+def test_her_active_venv_may_lie_in_it(user, option):
+    user.sh("/usr/bin/python3 -m venv --without-pip .venv && "
+            "echo 'print(5)' >$(echo .venv/lib/*/site-packages)/mine.py")
+    user.sh(f". .venv/bin/activate; {SHARE} {option} {FROM_HOME} python -m mine", "5\n5\n", err="")
+
+
 def test_spawned_ranks_and_mpi_io_have_it(user):
     user.write("spawn.c", r"""
         #include <mpi.h>

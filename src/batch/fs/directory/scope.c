@@ -141,6 +141,10 @@ static bool is_of_run(const struct scope *scope, const char *path)
 bool scope_omits(const struct scope *scope, const struct location *entry, const struct stat *status)
 {
     const char *path = entry->path, *name = program_last_name(path);
+    char other[PATH_BYTES];
+    if (scope->since_us && strchr(entry->name, '/') &&
+        ignore_is_environment(path_format(other, "%.*s", (int)(name - path), path)))
+        return scope_judge(scope, entry, status, other) != SIGHT_SHOWN;
     return *name == '.' && *scope->home && path_lies_in(path, scope->home) &&
            rest_below(path, scope->home) == name && !scope_is_new(scope, path, status);
 }

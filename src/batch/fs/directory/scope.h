@@ -45,7 +45,8 @@ bool scope_open(struct scope *scope, const char *root, char *const *words, bool 
 void scope_locate(const struct scope *scope, int fd, struct location *location);
 void scope_locate_entry(const struct location *directory, const char *name, struct location *entry);
 bool scope_is_per_host(const struct scope *scope, const struct location *location);
-/* True for an old hidden entry of the home, which each host has for itself. */
+/* True for what each host has for itself: the old hidden entries of the home, and the entries of
+ * her environments. The active one comes as her software, which --same-path mounts on it. */
 bool scope_omits(const struct scope *scope, const struct location *entry,
                  const struct stat *status);
 /* Unless it is shown, this writes the name of the |cause|: the file, or a directory above it. */
