@@ -31,6 +31,8 @@ int old_fstat(int fd, void *status) EXPORTED_AS("fstat64");
 /* OpenSSL uses these names. */
 int old_plain_stat(const char *path, void *status) EXPORTED_AS("stat");
 int old_plain_fstat(int fd, void *status) EXPORTED_AS("fstat");
+int old_statx(int folder, const char *path, int flags, unsigned mask, void *status)
+    EXPORTED_AS("statx");
 int old_fcntl(int fd, int command, long argument) EXPORTED_AS("fcntl64");
 int old_memfd_create(const char *name, unsigned flags) EXPORTED_AS("memfd_create");
 long old_getrandom(void *bytes, size_t length, unsigned flags) EXPORTED_AS("getrandom");
@@ -66,6 +68,15 @@ int old_plain_stat(const char *path, void *status)
 int old_plain_fstat(int fd, void *status)
 {
     return old_fstat(fd, status);
+}
+
+int old_statx(int folder, const char *path, int flags, unsigned mask, void *status)
+{
+#ifdef SYS_statx
+    return (int)syscall(SYS_statx, folder, path, flags, mask, status);
+#else
+    return -1; /* a library that was built with these headers does not call it */
+#endif
 }
 
 int old_fcntl(int fd, int command, long argument)
