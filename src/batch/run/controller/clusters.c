@@ -225,7 +225,7 @@ void clusters_answer(struct dispatch *dispatch, struct record *record, struct st
     const size_t running = watch_workers(dispatch, host, (uint32_t)facts_number(&facts, "life", 0),
                                          waiting > 0, out);
     if ((waiting || running) && !cluster->has_read_scripts)
-        cluster->has_read_scripts = warn_of_scripts(dispatch) || running > 0;
+        cluster->has_read_scripts = warn_of_scripts(dispatch);
     tell_end(dispatch, cluster, name, &facts);
     tell_once(dispatch, &cluster->has_told_memory, name, facts_text(&facts, "memory_note", ""),
               "; say what a job needs by --needs-memory");
