@@ -40,7 +40,12 @@ class Copy:
         if name in self._returned:  # another size shows that appends were joined
             return here != self._returned[name] or (
                 name not in self.unsettled and here[:1] != there[:1])
-        return _changed_ns(path) > since_ns if here else name not in self.unsettled
+        if here:
+            return _changed_ns(path) > since_ns
+        # A lost worker has not reported its files. One that the user has removed is older than the
+        # last change of its directory.
+        is_newer = len(there) > 1 and 0 < _changed_ns(os.path.dirname(path)) < there[1]
+        return name not in self.unsettled and not is_newer
 
     def _find_unlisted(self, folder: str, names: list[str] | None, since_ns: int,
                        submit_ns: int) -> str:
