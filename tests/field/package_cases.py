@@ -11,6 +11,7 @@ class Case(NamedTuple):
     text: str
     shown: str = "value"  # an expression whose repr() has what matters of the object
     oracle: str = "concurrent.futures"  # the module with its ProcessPoolExecutor
+    options: str = ""  # that the executor needs
 
 
 CASES = [
@@ -114,7 +115,7 @@ CASES = [
             with tempfile.TemporaryDirectory() as folder:
                 (path := pathlib.Path(folder, "f.pyx")).write_text("def f(int x): return 2 * x")
                 return Main.compile(str(path), language_level=3)
-    """, "value.num_errors"),
+    """, "value.num_errors", options="copy_folder=True"),  # it lists the current directory
     Case("numexpr", "numpy", """
         import numexpr, numpy as np
         def work():

@@ -35,7 +35,7 @@ places, backend = [pool, pool], "loky"
 """
 OURS = """
 import pvm
-pool = pvm.Executor(2, hosts=["north"])
+pool = pvm.Executor(2, hosts=["north"], {})
 places, backend = [pool.options(host=host) for host in ("h0", "north")], "pvm"
 """
 CLEANING = f"subprocess.check_call(['{sites.CLEANER}', str(place.submit(os.getpid).result())])"
@@ -49,7 +49,7 @@ ACCEPTED = [judge.Accepted("reference/pvm-python.7.md",
 def result_of(vm, case, pool, between=""):
     text = textwrap.dedent(case.text)
     os.utime(vm.write("study.py", text), (LONG_AGO, LONG_AGO))
-    if pool is OURS and "joblib" in text:
+    if "pvm.Executor" in pool and "joblib" in text:
         pool += "import pvm.joblib\n"
     for name in "LC_ALL", "LD_LIBRARY_PATH":
         vm.env.pop(name, None)
@@ -70,6 +70,7 @@ def test_package(build, vm, hosts, case):
     assert wanted.status == 0 and wanted.out.startswith(case.kind), wanted.err or wanted.out
     traits = sites.drawn(case.conda.split()[0])
     sites.make(hosts, "north", traits)
-    got = result_of(vm.start(), case, OURS, CLEANING * (sites.cleaner in traits))
+    got = result_of(vm.start(), case, OURS.format(case.options),
+                    CLEANING * (sites.cleaner in traits))
     if found := judge.differences(wanted, got, ACCEPTED):
         pytest.fail("\n".join(found[:40]), pytrace=False)

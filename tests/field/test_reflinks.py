@@ -29,9 +29,9 @@ def test_slots_take_no_room_on_xfs_and_yet_have_their_own_files(vm):
         bed.sh("south", "echo export XDG_CACHE_HOME=~/xfs/a XDG_STATE_HOME=~/xfs/b >.pvmprofile")
         vm.write("job", """
             #!/bin/sh
-            printf $1 1<>data; touch ~/$1.up
-            until [ $(ls ~/*.up | wc -l) = 9 ]; do sleep 0.1; done
+            printf $1 1<>data; mkdir -p ~/.signals; touch ~/.signals/$1
+            until [ $(ls ~/.signals | wc -l) = 9 ]; do sleep 0.1; done
             head -c 1 data; rm data
         """)
         vm.sh(f"cd {vm.folder}; head -c 40M /dev/zero >data; "
-              "pvm run -k -j9 -S south --no-local ./job ::: {1..9}", "123456789")
+              "pvm run -k -j9 -S south --no-local --per-host data ./job ::: {1..9}", "123456789")
