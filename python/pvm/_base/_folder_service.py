@@ -84,8 +84,9 @@ class Service:
     def __init__(self, user: object, options: Options) -> None:
         self.folder, self.options = options.folder or "/", options
         self.users = [user]
-        # The hosts whose loss would lose files: those with tasks, or with files that are open.
+        # The hosts whose loss would lose files: those with open files, and those with tasks.
         self.unfinished: set[str] = set()
+        self.with_tasks: set[str] = set()
         self.tasks: list[int] = []  # of pvm.spawn()
         self.paths: dict[str, str] = {}  # of the folder, by host; empty for a host with wd=
         self.bare: set[str] = set()  # the hosts whose copies have begun empty
@@ -145,7 +146,8 @@ class Service:
 
     def move(self, verb: str) -> Answer:
         """For fetch, sync and end."""
-        return self.ask(verb, "+", *self.unfinished)
+        mark = "" if self.options.is_copy else "?"
+        return self.ask(verb, "+", *self.unfinished, *(mark + host for host in self.with_tasks))
 
     def join(self, user: object) -> bool:
         """False if it has ended."""
@@ -156,7 +158,7 @@ class Service:
 
     def note_tasks(self, tids: list[int]) -> None:
         self.tasks += tids
-        self.unfinished.update(map(_session.host_name, tids))
+        self.with_tasks.update(map(_session.host_name, tids))
 
     def _has_tasks(self) -> bool:
         with suppress(errors.Error):

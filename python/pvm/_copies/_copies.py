@@ -82,7 +82,7 @@ class Copies(Service):
     def _reject(self, host: str, message: str) -> None:
         """If finished calls or tasks still have files there, nothing can be thrown away."""
         if host not in self._unfit:
-            is_discarded = host not in self.unfinished
+            is_discarded = host not in self.unfinished | self.with_tasks
             if is_discarded:
                 self.ask("discard", host)
             self._unfit[host] = Outcome(message, is_discarded=is_discarded)

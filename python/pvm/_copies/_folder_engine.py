@@ -101,6 +101,7 @@ class SyncedCopies(Copies):
             self.note_sync(began_ns)
         if not answer[_folder_service.FAILURE]:
             self.unfinished = {host for host, _ in left if host}
+            self.with_tasks = set()
         for engine in self._engines():
             engine.tell_synced()
         _folder_service.check(answer, "sync_folder")
@@ -201,7 +202,7 @@ class FolderEngine(Engine):
         """A node that has a copy of its own would take the open files along."""
         def fetch(_: object, copies: Copies) -> None:
             copies.ask("fetch")  # the end tells of failures
-        if self.copies and host in self.copies.unfinished:
+        if self.copies and host in self.copies.unfinished | self.copies.with_tasks:
             self.request(fetch, self.copies)
 
     # ---- their messages ----
@@ -229,7 +230,7 @@ class FolderEngine(Engine):
             if _session.to_parent:
                 _session.to_parent.tell(message.tag, *message.obj)
         elif message.tag == p.SPAWNED:
-            self.copies.unfinished.update(message.obj)
+            self.copies.with_tasks.update(message.obj)
         elif worker and worker.tid not in self.verdicts.rejected:
             self._settling.take_report(worker, *message.obj)
 

@@ -60,7 +60,7 @@
  * For the last three, the loss of a copy since the last sync is a failure only on the HOSTS. Among
  * them "*" means each copy that a task has entered, and "+" each that one has entered without
  * FOLDER_WATCHED; both unless it was found unchanged after its last process.
- * With --named-only, "*" means each copy that is known to have changed.
+ * With --named-only, "*", "+" and "?HOST" concern only copies that are known to have changed.
  * The end of the input counts as "end *". Warnings go to standard error.
  * A launcher of tasks appends "=N" to "judge", "end" and "abort": how many it has had so far.
  *

@@ -176,9 +176,16 @@ def test_a_lost_host_fails_nothing_when_its_files_are_home(vm):
     with pvm.Executor(2) as ex:
         there = ex.options(host="south", retries=0)
         there.submit(sh, "echo 1 >out").result()
+        there.submit(lambda: pvm.spawn("/bin/sleep", 999, where="south") and 0).result()
         there.submit(lambda: os.kill(os.getppid(), 9)).exception()
         print(sh("cat out"), ex.submit(abs, -2).result())
     """).out == "1 2\n"
+
+
+def test_a_repeated_call_may_read_what_its_lost_worker_has_saved(vm):
+    assert vm.python(HEAD + """
+    print(fresh(sh, "grep -s . saved || { sleep 0.02; echo 7 >saved; kill -9 $PPID; }"))
+    """).out == "7\n"
 
 
 def test_a_job_leaves_a_host_on_which_it_would_need_files(vm, south):

@@ -220,9 +220,13 @@ static void list_edits(const struct service *service, struct strbuf *edits)
 
 static bool is_loss_named(const struct host_copy *copy, const char *hosts)
 {
-    const bool counts = copy->hub->address.is_named_only ? copy->has_changed : copy->is_entered;
-    return text_is_listed(copy->host, hosts) || (counts && text_is_listed("*", hosts)) ||
-           (copy->has_unwatched && text_is_listed("+", hosts));
+    const bool is_named_only = copy->hub->address.is_named_only;
+    const bool counts = is_named_only ? copy->has_changed : copy->is_entered;
+    char if_changed[PATH_BYTES];
+    path_format(if_changed, "?%s", copy->host);
+    return text_is_listed(copy->host, hosts) ||
+           (counts && (text_is_listed("*", hosts) || text_is_listed(if_changed, hosts))) ||
+           (copy->has_unwatched && (counts || !is_named_only) && text_is_listed("+", hosts));
 }
 
 static void explain_failures(struct fleet *fleet, const char *hosts)
