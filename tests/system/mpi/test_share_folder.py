@@ -235,7 +235,7 @@ def test_a_map_is_right_or_names_its_file(user):
 
 
 @pytest.fixture
-def keeper(user):
+def owner(user):
     """She has files that other hosts do not get."""
     user.write(".pvmignore", "private*\nresults/\n*.log\nout/*.dat\n")
     for name in "private", "results/old", "run.log", "sum.log", "out/1.dat", ".env", ".git/config":
@@ -245,25 +245,25 @@ def keeper(user):
     return user
 
 
-def test_all_ranks_see_the_names_of_her_ignored_files(keeper):
-    script(keeper, """
+def test_all_ranks_see_the_names_of_her_ignored_files(owner):
+    script(owner, """
         names() { find . ! -name '.turn*' -printf '%p %s\\n' | sort; }
         turn 0 'echo "$(names)" >~/names; cp ~/names .turn-names'
         turn 1 'names | cmp - .turn-names; rm -rf out/*.dat results; echo more >>sum.log
                 mv run.log old.log'""")
-    keeper.sh(f"{SHARE} {FROM_HOME} ./job && ls . out | xargs && cat sum.log",
+    owner.sh(f"{SHARE} {FROM_HOME} ./job && ls . out | xargs && cat sum.log",
               ".: job mesh old.log out private sum.log out:\nhers\nmore\n", err="")
 
 
-def test_all_ranks_read_what_the_run_writes_under_ignored_names(keeper):
-    keeper.write("module.py", "print(7)\n")
-    keeper.sh("env -u PYTHONDONTWRITEBYTECODE python3 -c 'import module'", "7\n")
-    script(keeper, """
+def test_all_ranks_read_what_the_run_writes_under_ignored_names(owner):
+    owner.write("module.py", "print(7)\n")
+    owner.sh("env -u PYTHONDONTWRITEBYTECODE python3 -c 'import module'", "7\n")
+    script(owner, """
         turn 0 'echo 1 >results/new; echo 2 >run.log; mkdir t; echo 3 >t/a.log; mv t u'
         turn 1 'echo 4 >sum.log; echo 5 >t; mv t out/1.dat; mkdir v; echo 6 >v/.env'
         turn 2 'cat results/new run.log u/a.log sum.log out/1.dat v/.env
                 python3 -c "import module"'""")
-    keeper.sh(f"{SHARE} --host localhost,north,south ./job | xargs", "1 2 3 4 5 6 7\n", err="")
+    owner.sh(f"{SHARE} --host localhost,north,south ./job | xargs", "1 2 3 4 5 6 7\n", err="")
 
 
 @pytest.mark.parametrize("command, fault", [
@@ -279,27 +279,27 @@ def test_all_ranks_read_what_the_run_writes_under_ignored_names(keeper):
         ("mv private private2; cat private2", "read private2"),
         ("echo lost >t; mv t .env", "change .env"),
         ("rm -r .git", "change .git/config")])])
-def test_her_ignored_contents_and_secrets_are_not_served(keeper, command, fault):
-    script(keeper, f"turn 1 '{command}; :' 2>/dev/null")
-    keeper.sh(f"{SHARE} {FROM_HOME} ./job", "", status=1, err=fault)
-    assert keeper.read(".env") == keeper.read(".git/config") == "hers\n"
+def test_her_ignored_contents_and_secrets_are_not_served(owner, command, fault):
+    script(owner, f"turn 1 '{command}; :' 2>/dev/null")
+    owner.sh(f"{SHARE} {FROM_HOME} ./job", "", status=1, err=fault)
+    assert owner.read(".env") == owner.read(".git/config") == "hers\n"
 
 
 @full
-def test_the_remedies_for_an_ignored_file_work(keeper):
-    script(keeper, "turn 1 'cat results/old .env; :' 2>/dev/null")
-    keeper.sh(f"{SHARE} {FROM_HOME} --per-host results --per-host .env ./job", "")
-    keeper.sh(f"rm .turn*; printf '!results\\n!.env\\n' >>.pvmignore; {SHARE} {FROM_HOME} ./job",
+def test_the_remedies_for_an_ignored_file_work(owner):
+    script(owner, "turn 1 'cat results/old .env; :' 2>/dev/null")
+    owner.sh(f"{SHARE} {FROM_HOME} --per-host results --per-host .env ./job", "")
+    owner.sh(f"rm .turn*; printf '!results\\n!.env\\n' >>.pvmignore; {SHARE} {FROM_HOME} ./job",
               "hers\nhers\n")
 
 
 @pytest.mark.parametrize("edit", [pytest.param("echo edit >>private", marks=full),
                                   "echo edit >saved; mv saved private"])
-def test_her_own_edit_during_the_run_is_not_served(keeper, hosts, edit):
-    run = begin_paused(keeper, hosts, FROM_HOME, "turn 1 'cat private; :' 2>/dev/null")
-    keeper.sh(edit)
+def test_her_own_edit_during_the_run_is_not_served(owner, hosts, edit):
+    run = begin_paused(owner, hosts, FROM_HOME, "turn 1 'cat private; :' 2>/dev/null")
+    owner.sh(edit)
     (hosts["south"].home / ".go").touch()
-    keeper.end(run, "", status=1, err="could not read private")
+    owner.end(run, "", status=1, err="could not read private")
 
 
 @LAYOUTS

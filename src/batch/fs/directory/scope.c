@@ -78,7 +78,7 @@ bool scope_is_per_host(const struct scope *scope, const struct location *locatio
     return *location->name && per_host_matches(&scope->per_host, location->name);
 }
 
-/* ---- what the run has made ---- */
+/* ---- files of the run ---- */
 
 bool scope_is_new(const struct scope *scope, const char *path, const struct stat *status)
 {
@@ -136,7 +136,7 @@ static bool is_of_run(const struct scope *scope, const char *path)
            (is_new && was_moved(record, name));
 }
 
-/* ---- what is withheld ---- */
+/* ---- withheld files ---- */
 
 bool scope_omits(const struct scope *scope, const struct location *entry, const struct stat *status)
 {
@@ -160,7 +160,7 @@ static enum sight judge_part(const struct scope *scope, const char *path, const 
                                                                             : SIGHT_WITHHELD;
 }
 
-/* What the run has made is shown even in a directory that is not. */
+/* A file of the run is shown even in a directory that is not. */
 static enum sight judge_parts(const struct scope *scope, const char *name, bool is_directory,
                               char cause[PATH_BYTES])
 {

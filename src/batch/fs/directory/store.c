@@ -64,7 +64,7 @@ static int reply_status(const struct work *work, int fd)
     return 0;
 }
 
-/* ---- what other hosts may do ---- */
+/* ---- the rights of other hosts ---- */
 
 /* Sets the store's |file|. */
 static enum sight judge_file(struct store *store, int fd, struct stat *status)
