@@ -6,6 +6,7 @@ is the system's; BENCH_MPICH_PYTHON names an interpreter that has one for MPICH.
 """
 # mypy: allow-untyped-calls
 import functools
+import itertools
 import os
 import time
 from typing import Any, Iterator, Optional
@@ -13,7 +14,7 @@ from typing import Any, Iterator, Optional
 import same_binary
 from contestants import HERE, Failed, Lacking, missing, run, values
 from goals import KIB, MPIS, OURS, Goal, Measure, Scale, Topic
-from same_binary import HOST, STAGES
+from same_binary import HOST, HOSTS, STAGES
 
 KINDS = dict(zip(MPIS, ("openmpi", "mpich")))
 PYTHONS = {"openmpi": "/usr/bin/python3", "mpich": os.environ.get("BENCH_MPICH_PYTHON", "")}
@@ -68,18 +69,22 @@ def play(player: Any, measure: Measure, scale: Scale) -> dict[str, float]:
     return figures
 
 
+def metrics_of(language: str, kind: str, place: str) -> dict[str, str]:
+    """Between hosts Open MPI 4.1 has no windows at mpi4py's thread level."""
+    titles = {**CALLS, **OBJECTS, START: "start and end"} if language == "python" else dict(CALLS)
+    if (language, kind, place) == ("python", "openmpi", HOSTS):
+        del titles["put:8"]
+    return {word: title + ", µs" for word, title in titles.items()}
+
+
 def measures() -> Iterator[Measure]:
     """same_binary.py has C with Open MPI."""
-    for place, stage in STAGES.items():
-        for language, name in LANGUAGES.items():
-            more = {**OBJECTS, START: "start and end"} if language == "python" else {}
-            for mpi, kind in KINDS.items():
-                if (language, kind) != ("c", "openmpi"):
-                    yield Measure(
-                        f"{language}_{kind}_{place}", f"{stage}, {name} for {mpi}", play,
-                        f"{language} {kind}",
-                        {word: title + ", µs" for word, title in {**CALLS, **more}.items()},
-                        (OURS, mpi), stage=stage, feels_distance=place == HOST)
+    for place, language, mpi in itertools.product(STAGES, LANGUAGES, MPIS):
+        kind, stage = KINDS[mpi], STAGES[place]
+        if (language, kind) != ("c", "openmpi"):
+            yield Measure(f"{language}_{kind}_{place}", f"{stage}, {LANGUAGES[language]} for {mpi}",
+                          play, f"{language} {kind}", metrics_of(language, kind, place),
+                          (OURS, mpi), stage=stage, feels_distance=place == HOST)
 
 
 def goals_of(measure: Measure) -> Iterator[Goal]:
