@@ -13,14 +13,17 @@ import sshbed  # type: ignore  # contestants has put it on the path
 HOST = folders.HOSTS[0]
 PYTHON, SCRIPT = "/usr/bin/python3", "import numpy"
 FUSE = pathlib.Path("/dev/fuse")
+# Distributions open the device to all users by udev, which a minimal system lacks. This does the
+# same in the namespace of the host alone.
+OPEN_FUSE = f"cp -a {FUSE} /run/fuse; chmod 666 /run/fuse; mount --bind /run/fuse {FUSE}"
 
 
 def absent(build: Any) -> Optional[str]:
     """Returns the reason why the measure cannot run here, or None."""
     if not (build.bin / "pvm-fs").exists():
         return "built without pvm-fs"
-    if not FUSE.exists() or FUSE.stat().st_mode & 0o006 != 0o006:
-        return f"{FUSE} is not open to all users"
+    if not FUSE.exists():
+        return f"no {FUSE}"
     try:
         run([PYTHON, "-c", SCRIPT])
     except (Failed, OSError):
@@ -35,7 +38,8 @@ def play(player: Any, _: Measure, scale: Scale) -> dict[str, float]:
     local = f"env OPENBLAS_NUM_THREADS=1 {PYTHON} -c '{SCRIPT}'"
     lines = {"local": local, "warm": f"pvm mpirun --software mine -H {HOST} -n 1 {local}"}
     with folders.on_hosts(False, player.build, [HOST]) as (project, _meeting):
-        project.fill(0, 0, {})
+        project.bed.run(HOST, "sh", "-ec", OPEN_FUSE)
+        project.fill(1, 0, {})
         project.machine.start()
         project.machine.add(HOST)
         starts = {name: [project.seconds(line, []) for _start in range(1 + scale["mpi_starts"])]
