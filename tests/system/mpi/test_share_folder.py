@@ -252,7 +252,7 @@ def test_all_ranks_see_the_names_of_her_ignored_files(owner):
         turn 1 'names | cmp - .turn-names; rm -rf out/*.dat results; echo more >>sum.log
                 mv run.log old.log'""")
     owner.sh(f"{SHARE} {FROM_HOME} ./job && ls . out | xargs && cat sum.log",
-              ".: job mesh old.log out private sum.log out:\nhers\nmore\n", err="")
+             ".: job mesh old.log out private sum.log out:\nhers\nmore\n", err="")
 
 
 def test_all_ranks_read_what_the_run_writes_under_ignored_names(owner):
@@ -290,7 +290,7 @@ def test_the_remedies_for_an_ignored_file_work(owner):
     script(owner, "turn 1 'cat results/old .env; :' 2>/dev/null")
     owner.sh(f"{SHARE} {FROM_HOME} --per-host results --per-host .env ./job", "")
     owner.sh(f"rm .turn*; printf '!results\\n!.env\\n' >>.pvmignore; {SHARE} {FROM_HOME} ./job",
-              "hers\nhers\n")
+             "hers\nhers\n")
 
 
 @pytest.mark.parametrize("edit", [pytest.param("echo edit >>private", marks=full),
