@@ -123,15 +123,15 @@ static void find_folder(struct entry *entry, const char *self)
 }
 
 /* Such a worker starts as if it had no folder, and its record only tells a job's inputs. Seccomp
- * would take setuid from programs on the user's own computer. Nothing in /proc is recorded, so all
- * names are absolute. */
+ * would take setuid from programs on the user's own computer. Nothing lies below its directory, so
+ * all names are absolute. */
 static void watch_in_place(struct entry *entry)
 {
     entry->is_waived = true;
     unsetenv(FOLDER_PROVED);
     if (!watch_is_supported())
         return;
-    const int error = watch_open(&entry->watch, &(struct watch_plan){.directory = "/proc"});
+    const int error = watch_open(&entry->watch, &(struct watch_plan){.directory = "/dev/null"});
     if (error)
         text_fail(&entry->error, "no record of its files: %s; make room in the temporary directory",
                   strerror(error));
