@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Repeats in the workers what the program has changed in its own modules (_api/_module_state.py),
-and in installed packages (_package_settings.py).
+and in installed packages (_api/_package_settings.py).
 
 The changes of one module travel with every call, like a global of the script that is named after
 the module. A worker applies them once it has imported that module. Before each stage it imports the
@@ -23,15 +23,14 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any, NamedTuple, NoReturn
 
 from .. import errors
-from .._api import _module_state, _pickling
+from .._api import _module_state, _package_settings, _pickling
 from .._api._module_state import ABSENT, DICTS, Change, State, Step, Trail, attributes_of
+from .._api._package_settings import Path, Setting
 from .._api._pickling import ATOMS, Reduced
 from .._base._arrays import is_array
 from .._base._imported import on_import
 from .._base._locks import RLock
-from . import _package_settings
 from ._module_merge import note_replaced
-from ._package_settings import Path, Setting
 from ._sources import imports
 
 SUFFIX = ".*"  # behind the name of a module, for the name of its Settings among the globals

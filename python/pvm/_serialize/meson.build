@@ -3,7 +3,7 @@ foreach name : ['__init__.py', '_by_value.py', '_code.py', '_data_watch.py',
                 '_modules.py', '_object_refs.py', '_patches.py', '_reachable_code.py',
                 '_reducers.py', '_remote_main.py', '_script.py', '_sharing.py', '_sources.py',
                 '_named_objects.py', '_saves.py', '_settings.py', '_to_client.py',
-                '_package_settings.py', '_versions.py']
+                '_versions.py']
   if python_installs
     install_data(name, install_dir: python_package_dir / subpackage)
   else

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Finds what a program has set in installed packages, for _settings.py to repeat in the workers.
+"""Finds what a program has set in installed packages, for _serialize/_settings.py to repeat.
 
 A package changes its own state all the time, and most of that belongs to one process. So only two
 things count: what the top level of the script assigns, and well-known options that calls set.
