@@ -475,6 +475,9 @@ typedef void (*client_call_f)(client_handler_f function, int mid, int context);
 int client_handle_next(struct client *client, client_call_f call);
 /* The same for all staged messages. */
 int client_run_handlers(struct client *client, client_call_f call);
+/* For a caller that may run no handler: queues the staged messages that have none. Returns 1 if
+ * there were any. */
+int client_pass_unhandled(struct client *client);
 /* Prepares a poll. True if the one more message that it may see is for a handler. */
 bool client_handler_is_next(struct client *client);
 /* |lost| gets the base tid of a lost host after its last message. The rules for hooks apply. */

@@ -256,12 +256,11 @@ static void pass_to_queue(struct client *client, struct msg *msg)
         parts_queued(client, msg);
 }
 
-/* While a handler runs, queues the staged messages that have no handler. Returns 1 if there were
- * any. */
-static int pass_others(struct client *client)
+int client_pass_unhandled(struct client *client)
 {
     struct handlers *handlers = &client->handlers;
     bool is_behind = false, is_any = false;
+    sort_staged(handlers);
     LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link) {
         if (handler_of(handlers, msg)) {
             is_behind = true;
@@ -282,9 +281,9 @@ static int pass_plain(struct client *client, struct msg **next)
     struct handlers *handlers = &client->handlers;
     bool is_any = false, is_behind = false;
     *next = NULL;
-    sort_staged(handlers);
     if (handlers->is_running)
-        return pass_others(client);
+        return client_pass_unhandled(client);
+    sort_staged(handlers);
     LIST_EACH_ENTRY(struct msg, msg, &handlers->staged, link) {
         const bool has_handler = handler_of(handlers, msg);
         if ((has_handler || is_behind) && hold_keeps(client, msg)) {

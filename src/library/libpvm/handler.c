@@ -21,7 +21,9 @@ static void call(client_handler_f function, int mid, int context)
 static NOINLINE int run(struct client *client, int (*how)(struct client *, client_call_f))
 {
     /* No handler may run before enrolment has set pvmmytid. */
-    const int status = pvmmytid == task_tid() && !lock_is_helper() ? how(client, call) : 0;
+    if (pvmmytid != task_tid())
+        return 0;
+    const int status = lock_is_helper() ? client_pass_unhandled(client) : how(client, call);
     if (status > 0)
         lock_wake_all(); /* other threads may wait for messages that were staged */
     return status;

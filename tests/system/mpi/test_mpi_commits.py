@@ -175,3 +175,45 @@ def test_the_wrappers_build_other_languages_with_no_further_option(vm, hosts, wr
     vm.sh(f"pvm {wrapper} {name} -o count")
     for step in "01":
         vm.sh(f"{SAVING} --host north ./count", out=f"{step}\n", status=4)
+
+
+def test_message_handlers_hold_up_no_packet(vm):
+    """--checkpoint installs handlers too. Rank 0 computes, and later only polls."""
+    vm.write("handled.c", """
+        #include <mpi.h>
+        #include <pvm3.h>
+        #include <sched.h>
+        #include <stdio.h>
+        static int handled;
+        static int handle(int buffer) { return ++handled; }
+        int main(int argc, char **argv)
+        {
+            static volatile int cell;
+            int rank, one = 1, is_done = 0;
+            MPI_Win win;
+            MPI_Request request;
+            MPI_Init(&argc, &argv);
+            MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+            pvm_addmhf(pvm_mytid(), 5, 0, handle);
+            MPI_Win_create((int *)&cell, 4, 4, MPI_INFO_NULL, MPI_COMM_WORLD, &win);
+            pvm_psend(pvm_mytid(), 5, &one, 1, PVM_INT);
+            if (rank == 1) {
+                MPI_Win_lock(MPI_LOCK_SHARED, 0, 0, win);
+                MPI_Put(&one, 1, MPI_INT, 0, 0, 1, MPI_INT, win);
+                MPI_Win_unlock(0, win);
+            }
+            while (rank == 0 && !cell)
+                sched_yield();
+            MPI_Win_free(&win);
+            MPI_Ibarrier(MPI_COMM_WORLD, &request);
+            for (; !is_done; sched_yield())
+                MPI_Test(&request, &is_done, MPI_STATUS_IGNORE);
+            while (!handled)
+                pvm_nrecv(-1, -1);
+            printf("%d\\n", handled);
+            return MPI_Finalize();
+        }
+    """)
+    library_of(vm.build)
+    vm.sh("pvm mpicc handled.c -o handled && "
+          "pvm mpirun -S local:2 --map-by node -n 2 ./handled", "1\n1\n")

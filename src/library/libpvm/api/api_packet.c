@@ -8,6 +8,7 @@
 #include "libpvm/approach.h"
 #include "libpvm/common/conn.h"
 #include "libpvm/fast_path.h"
+#include "libpvm/handler.h"
 #include "libpvm/route.h"
 #include "libpvm/trace/trace.h"
 #include "system/peer.h"
@@ -127,6 +128,8 @@ static FLATTEN int poll_once(int tid, int channel, struct pvmi_packet *packet)
 {
     int status = take_queued(tid, channel, packet);
     if (status == 0 && may_have_input() && (status = task_pump()) >= 0)
+        status = take_queued(tid, channel, packet);
+    if (status == 0 && (status = handler_run_all(task_client())) > 0)
         status = take_queued(tid, channel, packet);
     return status;
 }
