@@ -265,6 +265,22 @@ def test_her_settings_fill_the_gaps_of_the_hosts_etc(vm, north):
         vm.sh(f"{RUN} --software mine --once ./job", "north's\n" + file.read())
 
 
+def test_her_fonts_come_with_her_settings_for_them(vm, north):
+    if not os.path.exists("/etc/fonts/fonts.conf"):
+        pytest.skip("fontconfig is not installed")
+    north.as_root("mount -t tmpfs none /etc/fonts")
+    vm.sh(f"{RUN} --software mine --once test -s /etc/fonts/fonts.conf")
+
+
+@pytest.mark.parametrize("option", ["", "--software mine"], ids=["lacked", "asked"])
+def test_the_packages_of_pip_user_come_too(vm, north, option):
+    vm.env["PYTHONUSERBASE"] = str(vm.home / "user")
+    site = vm.sh("/usr/bin/python3 -m site --user-site", status=None).out.strip()
+    add_package(vm.home / site, "units", "2.0")
+    vm.write("s.py", "import units\nprint(units.version)\n")
+    vm.sh(f"{RUN} {option} --once /usr/bin/python3 s.py", "2.0\n")
+
+
 def test_all_ranks_of_a_host_share_one_namespace(vm, north):
     conda(vm, names="readlink /proc/self/ns/user /proc/self/ns/mnt")
     vm.sh("pvm mpirun --host north:3 -n 3 names | sort -u | wc -l", "2\n")

@@ -59,10 +59,11 @@ static void mount_at(const char *source, const char *path, struct strbuf *error)
         (void)private_mount_add(&wish, error);
 }
 
-/* Covers the host's own file, if there are both. */
+/* Covers the host's own file or directory, if there are both. */
 static void cover_file(const char *source, const char *path, struct strbuf *error)
 {
-    if (S_ISREG(file_mode(source)) && access(path, F_OK) == 0)
+    const mode_t mode = file_mode(source);
+    if ((S_ISREG(mode) || S_ISDIR(mode)) && access(path, F_OK) == 0)
         mount_at(source, path, error);
 }
 
@@ -85,6 +86,7 @@ static void mount_system(const struct anchor *anchor, struct strbuf *error)
                                      path_format(source, "%s" SETTINGS_ROOT, anchor->top), error);
     cover_file(path_format(source, "%s" SETTINGS_LOADER_CACHE, anchor->top), SETTINGS_LOADER_CACHE,
                error);
+    cover_file(path_format(source, "%s" SETTINGS_FONTS, anchor->top), SETTINGS_FONTS, error);
     cover_file(path_format(source, "%s/passwd", anchor->directory), SETTINGS_ROOT "/passwd", error);
     cover_file(path_format(source, "%s/group", anchor->directory), SETTINGS_ROOT "/group", error);
 }

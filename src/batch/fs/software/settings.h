@@ -7,7 +7,9 @@
 #include "run/util/file.h"
 
 #define SETTINGS_ROOT "/etc"
-#define SETTINGS_LOADER_CACHE SETTINGS_ROOT "/ld.so.cache" /* a host mounts this one */
+/* These two describe the contents of her /usr, so they cover the host's. */
+#define SETTINGS_LOADER_CACHE SETTINGS_ROOT "/ld.so.cache"
+#define SETTINGS_FONTS SETTINGS_ROOT "/fonts"
 
 /* True for a path in /etc, unless it describes the machine, its network or its accounts. */
 bool settings_are_of_software(const char *path);

@@ -273,7 +273,7 @@ void offer_make(const struct software_plan *plan, struct strbuf *text)
     WORDS_EACH(word, plan->runs)
         add_run(&maker, word);
     if (*maker.python && plan->compares_packages &&
-        software_read_choice(plan->choice) == SOFTWARE_AUTOMATIC)
+        software_read_choice(plan->choice) != SOFTWARE_OF_HOST)
         add_packages(&maker);
     need_memory(!text->failed);
     software_offer_fini(&maker.roots);
