@@ -3,6 +3,7 @@
 #include "system/mapped_file.h"
 
 #include "base/check.h"
+#include "system/fuse_device.h"
 
 #include <fcntl.h>
 #include <stdint.h>
@@ -17,7 +18,9 @@ static struct mapped_file map_start(const char *path, size_t bytes_max)
     if (fd < 0)
         return (struct mapped_file){0};
     const size_t length = fstat(fd, &status) == 0 ? MIN_OF((size_t)status.st_size, bytes_max) : 0;
-    void *bytes = mmap(NULL, length, PROT_READ, MAP_PRIVATE, fd, 0);
+    void *bytes = length > 0 && !fuse_device_withholds(fd)
+                      ? mmap(NULL, length, PROT_READ, MAP_PRIVATE, fd, 0)
+                      : MAP_FAILED;
     close(fd);
     return bytes == MAP_FAILED ? (struct mapped_file){0} : (struct mapped_file){bytes, length};
 }

@@ -255,6 +255,11 @@ def test_all_ranks_see_the_names_of_her_ignored_files(owner):
              ".: job mesh old.log out private sum.log out:\nhers\nmore\n", err="")
 
 
+def test_an_ignored_program_disturbs_no_start(owner):
+    owner.sh("cp /bin/true results/old && cp /bin/true private.so && chmod +x results/old")
+    owner.sh(f"{SHARE} {FROM_HOME} echo hi", "hi\nhi\n", err="")
+
+
 def test_all_ranks_read_what_the_run_writes_under_ignored_names(owner):
     owner.write("module.py", "print(7)\n")
     owner.sh("env -u PYTHONDONTWRITEBYTECODE python3 -c 'import module'", "7\n")

@@ -20,6 +20,7 @@ struct open_file {
     uint64_t next_offset, sequential_bytes;
     bool reads_ahead, has_end;
     bool is_mapped;
+    bool was_withheld; /* at its opening */
     struct append append;
     uint64_t inode, mount_id; /* of served_find_mount(); the latter is 0 without a flock() */
     bool was_unlocked;        /* by what seemed its last close() */

@@ -36,7 +36,7 @@ enum verb {
     VERB_SPACE,     /* it replies with the numbers of space_put(), after any OUTCOME_MOVED */
     VERB_FOLLOW,    /* name: the path of a directory in which the host has files of its own */
     VERB_SYNC_DIRECTORY,
-    VERB_OPEN, /* a new handle, flags */
+    VERB_OPEN, /* a new handle, flags. It may reply with FLAG_IS_WITHHELD */
     /* On a |handle|. */
     VERB_READ,  /* offset, size, FLAG_LEASE */
     VERB_WRITE, /* offset, data, FLAG_APPENDS, FLAG_CONTINUES. It replies with the size, and
@@ -72,8 +72,9 @@ enum message_flag {
     FLAG_SETS_MTIME = 1 << 12,
     FLAG_SETS_ATIME_NOW = 1 << 13,
     FLAG_SETS_MTIME_NOW = 1 << 14,
-    FLAG_CONTINUES = 1 << 15, /* it belongs right behind the last append of its handle */
-    FLAG_IS_DIVIDED = 1 << 16 /* but another has come between */
+    FLAG_CONTINUES = 1 << 15,  /* it belongs right behind the last append of its handle */
+    FLAG_IS_DIVIDED = 1 << 16, /* but another has come between */
+    FLAG_IS_WITHHELD = 1 << 17 /* the file may not be read: fs/directory/scope.h */
 };
 
 struct request {

@@ -295,7 +295,7 @@ static bool finish_open(struct call *call, const struct reply *reply)
     const struct fuse_file_info file = {.fh = request->handle,
                                         .direct_io = !(node & PER_HOST_NODES)};
     if (file.direct_io)
-        contents_open(call->mount, file.fh, node);
+        contents_open(call->mount, file.fh, node)->was_withheld = reply->flags & FLAG_IS_WITHHELD;
     if (is_created)
         fuse_reply_create(call->fuse,
                           &(struct fuse_entry_param){.ino = node, .attr = status_of(reply)}, &file);
@@ -369,13 +369,16 @@ static void on_ioctl(fuse_req_t fuse, fuse_ino_t node, unsigned command, void *a
                      struct fuse_file_info *file, unsigned flags, const void *input,
                      size_t input_bytes, size_t output_bytes)
 {
+    struct mount *mount = fuse_req_userdata(fuse);
+    const struct open_file *opened = map_get(&mount->files, file->fh);
     struct request request = on_handle(VERB_LEASE, node, file);
     request.flags = command == FUSE_DEVICE_MAP_TO_WRITE ? FLAG_WRITES : 0;
-    if ((command != FUSE_DEVICE_MAP_TO_READ && command != FUSE_DEVICE_MAP_TO_WRITE) ||
-        node & PER_HOST_NODES)
-        fuse_reply_err(fuse, ENOTTY);
+    if (opened && command == FUSE_DEVICE_IS_WITHHELD && opened->was_withheld)
+        fuse_reply_ioctl(fuse, 0, nullptr, 0);
+    else if (opened && (command == FUSE_DEVICE_MAP_TO_READ || command == FUSE_DEVICE_MAP_TO_WRITE))
+        contents_map(mount, fuse, &request);
     else
-        contents_map(fuse_req_userdata(fuse), fuse, &request);
+        fuse_reply_err(fuse, ENOTTY);
 }
 
 /* Nobody waits for it, but a file server behind ours may report a full disk only now. */

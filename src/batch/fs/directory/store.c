@@ -103,9 +103,11 @@ static int add_handle(const struct work *work, struct node *node, int fd)
     if (is_blank)
         scope_note_made(&store->scope, &store->file);
     const int failure = handles_add(&store->handles, request->handle, node, fd);
-    if (!failure && !is_shown && !is_blank)
-        ((struct handle *)map_get(&store->handles.open, request->handle))->withheld_us = now_us();
-    return failure;
+    if (failure || is_shown || is_blank)
+        return failure;
+    ((struct handle *)map_get(&store->handles.open, request->handle))->withheld_us = now_us();
+    work->reply->flags = FLAG_IS_WITHHELD;
+    return 0;
 }
 
 /* For a file that was withheld at its opening. The run may have emptied it since. */

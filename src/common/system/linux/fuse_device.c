@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -31,6 +32,11 @@ int fuse_device_mount(const char *path, unsigned flags, struct strbuf *error)
 }
 
 /* Until a mount, the device refuses a read. A container may have /dev/null in its place. */
+bool fuse_device_withholds(int fd)
+{
+    return ioctl(fd, FUSE_DEVICE_IS_WITHHELD, 0) == 0;
+}
+
 bool fuse_device_is_usable(void)
 {
     char byte;

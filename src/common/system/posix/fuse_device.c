@@ -13,6 +13,11 @@ bool fuse_device_is_usable(void)
     return false;
 }
 
+bool fuse_device_withholds(int fd)
+{
+    return false;
+}
+
 bool fuse_device_caller_is_killed(pid_t thread)
 {
     return false;
