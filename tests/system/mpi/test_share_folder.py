@@ -234,6 +234,23 @@ def test_a_map_is_right_or_names_its_file(user):
     user.sh(f"{line} read 'echo more >>table'", status=1, err="had mapped table")
 
 
+def test_the_remedy_for_sqlite_keeps_all_rows(user):
+    user.write("rows.py", """
+        import sqlite3, sys
+        base = sqlite3.connect("db", timeout=600, isolation_level=None)
+        for statement in sys.argv[1:]:
+            rows = base.execute(statement).fetchall()
+        if statement.startswith("select"):
+            print(len(rows))
+    """)
+    user.sh("python3 rows.py 'pragma journal_mode=wal' 'create table t (x)'")
+    script(user, "python3 rows.py 'insert into t values '{'(1)','(2)'}")
+    done = user.sh(f"{SHARE} {FROM_HOME} ./job", status=None, err="PRAGMA journal_mode=DELETE")
+    assert done.status != 0 and "--per-host" not in done.err
+    user.sh("python3 rows.py 'PRAGMA journal_mode=DELETE' 'delete from t' && "
+            f"{SHARE} {FROM_HOME} ./job && python3 rows.py 'select x from t'", "4\n", err="")
+
+
 @pytest.fixture
 def owner(user):
     """She has files that other hosts do not get."""

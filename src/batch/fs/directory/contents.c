@@ -8,6 +8,7 @@
 #include "run/util/system.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 
 enum {
     AHEAD_BYTES_MIN = 128 << 10,
@@ -16,8 +17,6 @@ enum {
     MAP_PATIENCE_US = 3 * US_PER_S, /* close() returns before the server knows of it */
     DRAINED_MAX = 256
 };
-
-#define MAP_REMEDY "pass --per-host '%s' if each host may have its own, or run on one host"
 
 struct open_file *contents_open(struct mount *mount, uint64_t handle, uint64_t node)
 {
@@ -163,6 +162,16 @@ void contents_read(struct mount *mount, fuse_req_t fuse, const struct request *r
 
 /* ---- maps and recalls ---- */
 
+/* Processes use such a map to coordinate their changes, so with one for each host they lose data. */
+static const char *map_remedy(const char *name)
+{
+    return fnmatch("*-shm", name, 0) == 0
+               ? "SQLite's WAL mode needs one, so set `PRAGMA journal_mode=DELETE`, or run on one "
+                 "host"
+               : "run on one host; --per-host is only for a file that each host keeps for itself, "
+                 "and that guards no shared one";
+}
+
 static bool finish_map(struct call *call, const struct reply *reply)
 {
     struct open_file *file = map_get(&call->mount->files, call->request.handle);
@@ -176,9 +185,9 @@ static bool finish_map(struct call *call, const struct reply *reply)
         return false;
     holder_tell(FS_FAULT,
                 "could not map %s, because a shared directory allows no shared map of a file that "
-                "%s; " MAP_REMEDY,
+                "%s; %s",
                 reply->text, writes ? "is written" : "is open for writing or is not yours",
-                reply->text);
+                map_remedy(reply->text));
     fuse_reply_err(call->fuse, ENODEV);
     return true;
 }
@@ -204,8 +213,8 @@ void contents_take_recall(struct mount *mount, const struct reply *recall)
     if (file && file->is_mapped)
         holder_tell(FS_FAULT,
                     "had mapped %s when it was opened for writing, and a map of a shared directory "
-                    "shows no changes; " MAP_REMEDY,
-                    recall->text, recall->text);
+                    "shows no changes; %s",
+                    recall->text, map_remedy(recall->text));
     if (file)
         drop_bytes(file);
     calls_tell(mount, &(struct request){.verb = VERB_END_LEASE, .handle = handle});
