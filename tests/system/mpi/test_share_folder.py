@@ -395,6 +395,25 @@ def test_a_host_without_fuse_refuses(user, hosts):
     user.sh(f"{SHARE} --host west,north touch ran && ls", "ran\n", err="")
 
 
+def test_a_spawn_on_a_host_without_fuse_ends_the_run(user, hosts):
+    hosts.make("west")
+    user.write("pool.c", """
+        #include <mpi.h>
+        #include <unistd.h>
+        int main(int argc, char **argv) {
+            MPI_Comm other;
+            MPI_Init(&argc, &argv);
+            MPI_Comm_set_errhandler(MPI_COMM_SELF, MPI_ERRORS_RETURN);
+            MPI_Comm_spawn("true", MPI_ARGV_NULL, 1, MPI_INFO_NULL, 0, MPI_COMM_SELF, &other,
+                           MPI_ERRCODES_IGNORE);
+            pause();
+        }
+    """)
+    done = user.sh(f"pvm mpicc pool.c -o pool && {SHARE} --host localhost,west -n 1 ./pool",
+                   status=1, err="west cannot take part")
+    assert done.err.count("west cannot take part") == 1 and "/dev/fuse" in done.err
+
+
 # ---- failures ----
 
 FILLERS = {"write": "dd if=/dev/zero of=big bs=1M count=3; rm big",

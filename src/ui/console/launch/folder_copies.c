@@ -36,7 +36,7 @@ static struct {
 static struct strbuf results; /* word list: the names that have come back */
 static struct map result_keys;
 static struct strbuf waived;   /* word list of hosts: FOLDER_WAIVED */
-static struct strbuf failures; /* the answer to "judge" that had one */
+static struct strbuf failures; /* an answer that ends the run */
 
 static void note_results(const struct strbuf *answer)
 {
@@ -305,6 +305,10 @@ bool folder_copies_add_host(struct launch *launch, const char *name)
                           folder_client_ask(&client, request.text, &answer);
     folder_answer_table(&answer, &launch->folders);
     shared_files_take(&answer);
+    if (!is_ready && launch->shares_folder) { /* as at the start; a failed spawn may hang others */
+        text_append(&failures, &answer);
+        text_cut(&answer, 0);
+    }
     explain_failures(&answer);
     strbuf_fini(&entry);
     strbuf_fini(&request);

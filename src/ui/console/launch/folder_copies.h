@@ -12,7 +12,8 @@ void folder_copies_prepare(struct launch *launch);
 /* With --copy-folder, gives each present host a copy unless it shares the folder, and sets
  * |launch->folders|. Otherwise a host gets its directory when its first task starts. */
 bool folder_copies_open(struct launch *launch);
-/* The same for the host |name|, on which tasks are to start while others run. */
+/* The same for the host |name|, on which tasks are to start while others run. With
+ * --share-folder, a failure is printed at the end, and folder_copies_check() ends the run. */
 bool folder_copies_add_host(struct launch *launch, const char *name);
 /* Call it often while the tasks run; it alone does not block. False after a bad verdict. */
 bool folder_copies_check(void);
