@@ -4,6 +4,7 @@ import contextlib
 import os
 import re
 import shlex
+import shutil
 import signal
 
 import pytest
@@ -288,7 +289,27 @@ def test_all_ranks_read_what_the_run_writes_under_ignored_names(owner):
     owner.sh(f"{SHARE} --host localhost,north,south ./job | xargs", "1 2 3 4 5 6 7\n", err="")
 
 
+def test_all_ranks_read_what_fortran_writes_over_an_ignored_file(owner):
+    if not shutil.which("gfortran"):
+        pytest.skip("it needs gfortran")
+    owner.write("put.f90", """
+        character(20) :: name, position
+        call get_command_argument(1, name)
+        call get_command_argument(2, position)
+        open(10, file=name, position=position)
+        write(10, '(a)') name(1:1)
+        end
+    """)
+    script(owner, """
+        turn 0 './put run.log asis'; turn 1 './put sum.log asis; cat run.log sum.log'
+        turn 0 './put private append'; turn 1 'cat private 2>/dev/null; :'""")
+    done = owner.sh(f"gfortran put.f90 -o put && {SHARE} {FROM_HOME} ./job", "r\ns\n", status=1,
+                    err="could not read private")
+    assert ".log" not in done.err
+
+
 @pytest.mark.parametrize("command, fault", [
+    ("printf x 1<>private; cat private", "read private"),
     ("cat results/*", "read results/old, because other hosts do not get your results;"),
     ("echo more >>sum.log; cat sum.log", "read sum.log"),
     ("mv out new; cat new/1.dat", "change out, because other hosts do not get your out/1.dat"),

@@ -128,6 +128,27 @@ static int read_withheld(const struct work *work, struct handle *handle)
                : FAILURE_HIDDEN;
 }
 
+/* Fortran replaces a file by writing from its beginning, and then cutting off the rest. */
+static void note_if_rewritten(struct store *store, const struct handle *handle)
+{
+    struct stat status;
+    if (handle && handle->rewritten_bytes > 0 && fstat(handle->fd, &status) == 0 &&
+        (uint64_t)status.st_size <= handle->rewritten_bytes &&
+        judge_file(store, handle->fd, &status) == SIGHT_WITHHELD)
+        scope_note_made(&store->scope, &store->file);
+}
+
+static int write_withheld(const struct work *work, struct handle *handle)
+{
+    const struct request *request = work->request;
+    const int failure = handles_serve(&work->store->handles, request, work->reply);
+    if (request->flags & FLAG_APPENDS || request->offset > handle->rewritten_bytes)
+        return failure;
+    handle->rewritten_bytes = MAX_OF(handle->rewritten_bytes, request->offset + work->reply->size);
+    note_if_rewritten(work->store, handle);
+    return failure;
+}
+
 /* ---- names ---- */
 
 /* Takes the |pin| over, which may be the result of a failure. */
@@ -390,6 +411,7 @@ static int change_status(const struct work *work)
         return failure;
     if (sight == SIGHT_WITHHELD && flags & FLAG_SETS_SIZE && request->size == 0)
         scope_note_made(&work->store->scope, &work->store->file);
+    note_if_rewritten(work->store, map_get(&work->store->handles.open, request->handle));
     if ((flags & FLAG_SETS_MODE && chmod(work->way, request->mode & MODE_BITS) < 0) ||
         utimensat(AT_FDCWD, work->way, times, 0) < 0)
         return errno;
@@ -519,6 +541,8 @@ static int serve_request(struct work *work)
     struct handle *handle = map_get(&store->handles.open, request->handle);
     if (request->verb == VERB_READ && handle && handle->withheld_us)
         return read_withheld(work, handle);
+    if (request->verb == VERB_WRITE && handle && handle->withheld_us)
+        return write_withheld(work, handle);
     if (request->verb == VERB_FLOCK && handle)
         (void)reply_status(work, handle->fd);
     if (request->verb >= FIRST_HANDLE_VERB)

@@ -106,10 +106,14 @@ void tracks_opened(struct view *view, int fd, uint32_t id, int flags)
     set_track(view, fd, id ? make_track(view, id, flags) : 0);
 }
 
-/* With sites, the order of the uses decides, and not their kind. */
+/* With sites, the order of the uses decides, and not their kind. But the server of a shared
+ * directory must know that a file no longer has the user's contents. */
 void tracks_declare(struct view *view, int fd, enum unit_use use)
 {
-    if (use == UNIT_UNKNOWN || !(track_of(fd) & IS_WRITABLE) || view->record->site_count > 0)
+    if (use == UNIT_UNKNOWN || !(track_of(fd) & IS_WRITABLE))
+        return;
+    if (view->record->site_count > 0 &&
+        !(use == UNIT_REWRITES && view->record->is_served && is_ordered(view, id_of(track_of(fd)))))
         return;
     if (use == UNIT_APPENDS)
         tracks[fd] |= APPENDS;
