@@ -162,7 +162,7 @@ void contents_read(struct mount *mount, fuse_req_t fuse, const struct request *r
 
 /* ---- maps and recalls ---- */
 
-/* Processes use such a map to coordinate their changes, so with one for each host they lose data. */
+/* Processes coordinate their changes by such a map, so with one for each host they lose data. */
 static const char *map_remedy(const char *name)
 {
     return fnmatch("*-shm", name, 0) == 0

@@ -16,9 +16,9 @@ struct handle {
     struct node *node;
     int fd;
     enum lease lease;
-    uint64_t next_lease_us; /* the earliest, so that a waiting writer gets its turn */
-    off_t append_end;       /* of the last one */
-    uint64_t withheld_us;   /* since when its file may not be read, or 0: fs/directory/scope.h */
+    uint64_t next_lease_us;   /* the earliest, so that a waiting writer gets its turn */
+    off_t append_end;         /* of the last one */
+    uint64_t withheld_us;     /* since when its file may not be read, or 0: fs/directory/scope.h */
     uint64_t rewritten_bytes; /* of such a file, from its beginning on */
 };
 
