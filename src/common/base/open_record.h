@@ -134,9 +134,12 @@ enum open_flag {
     OPEN_HAS_REMOVED_NOTHING = 1 << 13, /* unlink() missed it; that is no OPEN_HAS_MISSED */
     OPEN_HAS_LOCKED = 1 << 14,          /* flock(), fcntl() or lockf() */
     OPEN_HAS_LOCKED_ALONE = 1 << 15,    /* such a lock was exclusive */
-    OPEN_HAS_EXCLUDED = 1 << 16,        /* O_EXCL or link() under this name, even in vain */
+    /* O_EXCL or link() under this name, even in vain. With sites, also a directory outside the
+     * working one that was made for its owner alone, as by mkdtemp(). */
+    OPEN_HAS_EXCLUDED = 1 << 16,
 
-    /* Only in the entry of a directory's listings. */
+    /* Only in the entry of a directory's listings. With sites, one outside the working directory
+     * is followed by a look, unless it goes by a descriptor. */
     OPEN_HAS_LISTED = 1 << 17,
     OPEN_HAS_WALKED = 1 << 18,   /* a listing included the subdirectories */
     OPEN_HAS_SEARCHED = 1 << 19, /* Python's imports have listed it, which is no OPEN_HAS_LISTED */

@@ -90,6 +90,34 @@ def test_paths_outside_are_still_judged(user):
     user.sh(f"{SHARE} {FROM_HOME} ./job", status=1, err="data")
 
 
+PARTS = """
+    turn 0 'python3 -c "import tempfile; print(tempfile.mkdtemp())" >name'
+    parts=$(cat name)
+    turn 1 'mkdir -p $parts; echo 1 >$parts/1; %s'
+    turn 0 'echo 0 >$parts/0; %s'"""
+REMOVE = 'python3 -c "import shutil; shutil.rmtree(\\"$parts\\")"'
+
+
+@LAYOUTS
+def test_parts_in_a_temporary_directory_fail_the_run_or_meet(user, layout):
+    script(user, PARTS % (":", f"ls $parts; {REMOVE}"))
+    user.sh(f"{SHARE} {layout} ./job", "0\n", status=1, err="--same-path --env TMPDIR=$PWD/tmp")
+    user.sh(f"rm .turn*; mkdir tmp; {SHARE} --same-path --env TMPDIR=$PWD/tmp {layout} ./job",
+            "0\n1\n", err="")
+
+
+@pytest.mark.parametrize("writer, maker, fault", [
+    (":", "test -e $parts/1; rm -r $parts", "found missing"),
+    (":", REMOVE, ""),
+    (":", "rm -r $parts", ""),
+    ("cat $parts/1 >/dev/null", "ls $parts >/dev/null; rm -r $parts", ""),
+    ("mkdir -m 700 $parts.own; echo 1 >$parts.own/1",
+     "mkdir -m 700 $parts.own; ls $parts.own; rm -r $parts $parts.own", "")])
+def test_a_temporary_directory_may_hold_scratch_files(user, writer, maker, fault):
+    script(user, PARTS % (writer, maker))
+    user.sh(f"{SHARE} {FROM_COPY} ./job", "", status=1 if fault else 0, err=fault)
+
+
 @LAYOUTS
 def test_locks_wait_and_can_be_interrupted(user, layout):
     script(user, """

@@ -139,13 +139,13 @@ static void describe(const struct fleet *fleet, const char *name, const struct c
     else
         text_addf(text, "%s was %s on %s, but %s on %s", name, verb, changer, uses[conflict->kind],
                   user);
-    text_addf(text, "; these hosts have separate copies of the directory");
 }
 
 static void condemn_conflict(struct fleet *fleet, const char *name, const struct conflict *conflict)
 {
     struct strbuf text = {0};
     describe(fleet, name, conflict, &text);
+    text_addf(&text, "; these hosts have separate copies of the directory");
     sharing_condemn(fleet, name, text.text);
     strbuf_fini(&text);
 }
@@ -163,11 +163,10 @@ static void condemn_gap(struct fleet *fleet, const char *name, const struct path
     strbuf_fini(&cause);
 }
 
-void sharing_answer(struct fleet *fleet)
+static void answer_verdicts(struct hub *hub, const struct map *paths)
 {
-    struct hub *hub = &fleet->hub;
     size_t count = 0;
-    MAP_EACH(struct used_path, path, &hub->usage.paths) {
+    MAP_EACH(struct used_path, path, paths) {
         if (path->verdict.length == 0 || path->is_told)
             continue;
         path->is_told = true;
@@ -176,6 +175,12 @@ void sharing_answer(struct fleet *fleet)
     }
     if (count > TOLD_MAX)
         hub_answer(hub, FOLDER_VERDICT, nullptr, "the hosts have shared further files in this way");
+}
+
+void sharing_answer(struct fleet *fleet)
+{
+    answer_verdicts(&fleet->hub, &fleet->hub.usage.paths);
+    answer_verdicts(&fleet->hub, &fleet->hub.usage.made);
 }
 
 /* ---- states ---- */
@@ -441,6 +446,64 @@ static void judge_path(struct search *search, struct used_path *path, bool has_g
         condemn_conflict(search->fleet, path->name, &conflict);
 }
 
+/* ---- temporary directories ---- */
+
+static const struct path_use *use_at(const struct used_path *path, uint32_t site)
+{
+    for (size_t i = 0; path && i < path->count; i++)
+        if (path->uses[i].site == site)
+            return &path->uses[i];
+    return nullptr;
+}
+
+static struct temporary_uses uses_at(const struct usage *usage, const struct used_path *directory,
+                                     const struct used_path *file, uint32_t site)
+{
+    char name[PATH_BYTES];
+    const struct used_path *listing = usage_find(usage, path_format(name, "%s/.", directory->name));
+    return (struct temporary_uses){use_at(directory, site), use_at(listing, site),
+                                   use_at(file, site)};
+}
+
+/* A directory gets one verdict, whichever of its files is the first. */
+static void judge_temporary(struct fleet *fleet, struct used_path *directory,
+                            const struct used_path *file)
+{
+    const struct usage *usage = &fleet->hub.usage;
+    ARRAY_EACH(maker, directory->uses, directory->count) {
+        if (!(maker->flags & OPEN_HAS_EXCLUDED))
+            continue;
+        ARRAY_EACH(writer, file->uses, file->count) {
+            const struct conflict conflict = sharing_judge_temporary(
+                uses_at(usage, directory, file, maker->site),
+                uses_at(usage, directory, file, writer->site));
+            if (!conflict.kind || directory->verdict.length > 0)
+                continue;
+            describe(fleet, file->name, &conflict, &directory->verdict);
+            text_addf(&directory->verdict,
+                      "; each host has its own %s. Run `mkdir tmp`, and pass --share-folder "
+                      "--same-path --env TMPDIR=$PWD/tmp; or run on one host",
+                      directory->name);
+        }
+    }
+}
+
+static void judge_temporaries(struct fleet *fleet)
+{
+    char above[PATH_BYTES];
+    const struct usage *usage = &fleet->hub.usage;
+    MAP_EACH(const struct used_path, file, &usage->made) {
+        if (per_host_matches(&fleet->hub.per_host, file->name))
+            continue;
+        for (const char *slash = file->name; (slash = strchr(slash + 1, '/'));) {
+            struct used_path *directory = usage_find(
+                usage, path_format(above, "%.*s", (int)(slash - file->name), file->name));
+            if (directory && directory->count > 1)
+                judge_temporary(fleet, directory, file);
+        }
+    }
+}
+
 /* ---- all paths ---- */
 
 static bool has_used_copy(const struct fleet *fleet)
@@ -470,6 +533,8 @@ void sharing_find(struct fleet *fleet, bool has_ended)
             (!hub->address.is_shared || is_outside(path->name)) &&
             !per_host_matches(&hub->per_host, path->name))
             judge_path(&search, path, has_gaps);
+    if (has_ended)
+        judge_temporaries(fleet);
     mem_free(search.chosen);
 }
 

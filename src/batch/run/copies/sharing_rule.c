@@ -366,3 +366,41 @@ struct conflict sharing_judge_below(const struct path_use *user, const struct pa
         return (struct conflict){.kind = CONFLICT_NONE};
     return (struct conflict){CONFLICT_BELOW, user, changer, !sharing_has_changed(user)};
 }
+
+/* ---- temporary directories ---- */
+
+static bool is_left_for_others(struct temporary_uses writer)
+{
+    return writer.directory && has_any(writer.directory, OPEN_HAS_MADE_DIRECTORY) &&
+           !has_any(writer.directory, OPEN_HAS_EXCLUDED) && !writer.listing &&
+           has_any(writer.file, OPEN_HAS_WRITTEN) && !has_any(writer.file, OPEN_HAS_READ) &&
+           !writer.file->moments[OPEN_REMOVED].tick;
+}
+
+/* The removal of a tree seeks nothing. It lists by a descriptor, or else is the last to list. */
+static bool has_listed_after(struct temporary_uses maker, struct event change)
+{
+    if (!maker.listing)
+        return false;
+    const struct event by_name = event_of(maker.listing, OPEN_LAST_LOOK);
+    const bool may_be_removal = maker.directory->moments[OPEN_REMOVED].tick &&
+                                maker.listing->moments[OPEN_LAST_LISTING].tick <
+                                    by_name.moment->tick;
+    return by_name.moment->tick && !may_be_removal && !is_earlier(by_name, change, 0);
+}
+
+struct conflict sharing_judge_temporary(struct temporary_uses maker, struct temporary_uses writer)
+{
+    struct conflict conflict = {.user = maker.directory, .changer = writer.file};
+    if (!has_any(maker.directory, OPEN_HAS_MADE_DIRECTORY) ||
+        !has_any(maker.directory, OPEN_HAS_EXCLUDED) || !is_left_for_others(writer) ||
+        (maker.file && sharing_has_changed(maker.file)))
+        return conflict;
+    const struct event change = event_of(writer.file, OPEN_FIRST_USE);
+    if (maker.file && has_any(maker.file, OPEN_HAS_MISSED) &&
+        !is_earlier(event_of(maker.file, OPEN_LAST_MISS), change, 0))
+        conflict.kind = CONFLICT_MISS;
+    else if (has_listed_after(maker, change))
+        conflict.kind = CONFLICT_LISTING;
+    return conflict;
+}

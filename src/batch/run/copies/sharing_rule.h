@@ -79,4 +79,15 @@ struct conflict sharing_judge_listing(const struct path_use *lister, const struc
 /* The same between a |changer| for which sharing_has_moved(), and the |user| of a path below. */
 struct conflict sharing_judge_below(const struct path_use *user, const struct path_use *changer);
 
+/* One site's uses of a path in a directory outside the copies. The maker has at least the
+ * first, and the writer the last; the others may be nullptr. */
+struct temporary_uses {
+    const struct path_use *directory, *listing, *file;
+};
+
+/* The |maker| has made the directory as mkdtemp(3) does, and the |writer| in the usual way, so it
+ * was told the name. Returns a conflict if it has left a file there that it never read, and that
+ * the maker has sought. */
+struct conflict sharing_judge_temporary(struct temporary_uses maker, struct temporary_uses writer);
+
 #endif

@@ -147,6 +147,31 @@ static void write_changes(const struct site *site, const struct baseline *compar
                     REPORT_FOUND, out);
 }
 
+/* True for a directory outside the copy that the tasks have made, and for what lies below it. */
+static bool is_in_made_directory(const struct site *site, const char *recorded)
+{
+    char above[PATH_BYTES];
+    if (*recorded != '/')
+        return false;
+    for (const char *end = recorded; *end;) {
+        end += 1 + strcspn(end + 1, "/");
+        const struct open_entry *entry = open_record_lookup(
+            site->watch.record, path_format(above, "%.*s", (int)(end - recorded), recorded));
+        if (entry && entry->flags & OPEN_HAS_MADE_DIRECTORY)
+            return true;
+    }
+    return false;
+}
+
+/* A repeated use outside is no news in the record, so these are all written anew. */
+static void write_made_directories(const struct site *site, struct wr *out)
+{
+    const struct open_record *record = site->watch.record;
+    for (const struct open_entry *entry = nullptr; (entry = open_record_next(record, entry));)
+        if (is_in_made_directory(site, open_entry_name(record, entry)))
+            site_report_put_use(out, open_entry_name(record, entry), record, entry);
+}
+
 /* The service itself can look at the files of the user's directory. */
 static void write_uses(struct site *site, struct wr *out)
 {
@@ -183,6 +208,8 @@ void site_write_report(struct site *site, bool has_ended, const struct baseline 
     site_report_put_head(&out, record, read_us, &evidence);
     if (site->plan.has_order)
         write_uses(site, &out);
+    if (site->plan.has_order && has_ended)
+        write_made_directories(site, &out);
     if (site->plan.has_order && compared)
         write_changes(site, compared, &out);
     text_add_rest(bytes, written_reader(&out));

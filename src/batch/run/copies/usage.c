@@ -10,13 +10,14 @@
 
 struct used_path *usage_find(const struct usage *usage, const char *name)
 {
-    return map_get(&usage->paths, path_key(name));
+    return map_get(*name == '/' ? &usage->made : &usage->paths, path_key(name));
 }
 
 struct used_path *usage_path(struct usage *usage, const char *name)
 {
     const size_t name_bytes = strlen(name) + 1;
-    struct used_path *path = entry_make(&usage->paths, path_key(name), sizeof(*path) + name_bytes);
+    struct used_path *path = entry_make(*name == '/' ? &usage->made : &usage->paths, path_key(name),
+                                        sizeof(*path) + name_bytes);
     memcpy(path->name, name, name_bytes);
     return path;
 }

@@ -23,6 +23,7 @@ struct used_path {
 /* Begins as zeros. */
 struct usage {
     struct map paths; /* by path_key() */
+    struct map made;  /* the same for absolute names: new directories, and the paths below them */
     bool has_news;    /* the caller clears it */
 };
 

@@ -234,7 +234,7 @@ HOOK(char *, mkdtemp, char *path)
 {
     if (!NEXT(mkdtemp)(path))
         return nullptr;
-    struct call call = note_temporary(CALL_MAKE_DIRECTORY, path, 0);
+    struct call call = note_temporary(CALL_MAKE_DIRECTORY, path, O_EXCL);
     notes_after(library_view(), &call, 0);
     return path;
 }
@@ -467,7 +467,13 @@ LISTING_HOOKS(64)
 #define PATH_HOOK(name, kind, arguments, ...)                                                      \
     CHANGE_HOOK(name, kind, AT_FDCWD, 0, arguments, __VA_ARGS__)
 
-PATH_HOOK(mkdir, CALL_MAKE_DIRECTORY, (path, mode), const char *path, unsigned mode)
+static int flags_of_directory(unsigned mode)
+{
+    return mode & (S_IRWXG | S_IRWXO) ? 0 : O_EXCL;
+}
+
+CHANGE_HOOK(mkdir, CALL_MAKE_DIRECTORY, AT_FDCWD, flags_of_directory(mode), (path, mode),
+            const char *path, unsigned mode)
 PATH_HOOK(mkfifo, CALL_MAKE_NODE, (path, mode), const char *path, unsigned mode)
 PATH_HOOK(symlink, CALL_SYMLINK, (target, path), const char *target, const char *path)
 PATH_HOOK(remove, CALL_REMOVE, (path), const char *path)
@@ -482,8 +488,8 @@ PATH_HOOK(utime, CALL_CHANGE_MODE, (path, times), const char *path, const void *
 PATH_HOOK(utimes, CALL_CHANGE_MODE, (path, times), const char *path, const void *times)
 CHANGE_HOOK(lchown, CALL_CHANGE_MODE, AT_FDCWD, O_NOFOLLOW, (path, user, group), const char *path,
             uid_t user, gid_t group)
-CHANGE_HOOK(mkdirat, CALL_MAKE_DIRECTORY, at, 0, (at, path, mode), int at, const char *path,
-            unsigned mode)
+CHANGE_HOOK(mkdirat, CALL_MAKE_DIRECTORY, at, flags_of_directory(mode), (at, path, mode), int at,
+            const char *path, unsigned mode)
 CHANGE_HOOK(mkfifoat, CALL_MAKE_NODE, at, 0, (at, path, mode), int at, const char *path,
             unsigned mode)
 CHANGE_HOOK(symlinkat, CALL_SYMLINK, at, 0, (target, at, path), const char *target, int at,

@@ -183,6 +183,17 @@ static void note_use(struct view *view, struct call *call)
         call->id = 0;
 }
 
+/* These tell a temporary directory that hosts were meant to share: run/copies/sharing_rule.h. */
+static void note_signs_of_meeting(struct view *view, const struct call *call)
+{
+    if (!call->id || view->record->site_count == 0 || *view_name(view, call->id) != '/')
+        return;
+    if (call->kind == CALL_MAKE_DIRECTORY && call->flags & O_EXCL)
+        view_note(view, call->id, OPEN_EXCLUDES);
+    if (call->kind == CALL_LIST && call->at.directory == AT_FDCWD)
+        view_note(view, call->id, OPEN_LOOKS);
+}
+
 static void note_success(struct view *view, struct call *call)
 {
     if (call->moves_links)
@@ -195,6 +206,7 @@ static void note_success(struct view *view, struct call *call)
         note_replaced(view, call);
     else
         view_note(view, call->id, event_of(call));
+    note_signs_of_meeting(view, call);
 }
 
 /* ---- after a failure ---- */

@@ -32,7 +32,7 @@ struct call {
     enum call_kind kind;
     struct path_at at;
     struct path_at source; /* of a link or rename */
-    int flags;             /* of open(); for other kinds only O_NOFOLLOW counts */
+    int flags;             /* of open(); else O_NOFOLLOW, and O_EXCL for a private directory */
 
     /* These begin as zeros. */
     uint32_t id, source_id;
