@@ -306,6 +306,14 @@ def test_an_ignored_program_disturbs_no_start(owner):
     owner.sh(f"{SHARE} {FROM_HOME} echo hi", "hi\nhi\n", err="")
 
 
+@pytest.mark.parametrize("option", ["", "--same-path"])
+def test_the_program_itself_may_be_ignored(owner, option):
+    write(owner.folder / "results/script", "#!/bin/sh\necho $1\n")
+    owner.sh("cp /bin/echo results/sim")
+    for program in "sim", "script":
+        owner.sh(f"{SHARE} {option} {FROM_HOME} results/{program} hi", "hi\nhi\n", err="")
+
+
 def test_all_ranks_read_what_the_run_writes_under_ignored_names(owner):
     owner.write("module.py", "print(7)\n")
     owner.sh("env -u PYTHONDONTWRITEBYTECODE python3 -c 'import module'", "7\n")

@@ -20,10 +20,13 @@
 #include "run/loader/load.h"
 #include "run/worker/way_out.h"
 #include "settings/settings.h"
+#include "system/descriptors.h"
 #include "system/folder_mark.h"
+#include "system/fuse_device.h"
 #include "system/private_mount.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -239,6 +242,15 @@ static struct digest digest_of(const char *path)
     return stat(path, &status) == 0 ? file_digest(path, &status) : (struct digest){0};
 }
 
+/* A shared directory lists an ignored file, which a copy lacks. */
+static bool is_withheld(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const bool is = fd >= 0 && fuse_device_withholds(fd);
+    fd_close(&fd);
+    return is;
+}
+
 /* True if the daemon has provided |word| for the user's file FOLDER_PROGRAM. */
 static bool is_provided(const struct entry *entry, const char *word)
 {
@@ -263,7 +275,8 @@ static void choose_file(const struct entry *entry, char **word)
     char sent[PATH_BYTES], path[PATH_BYTES];
     const char *rest = folder_address_rest(entry->value,
                                            is_provided(entry, *word) ? entry->program : *word);
-    if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0)
+    if (!rest || access(path_format(path, "%s%s", entry->real, rest), F_OK) < 0 ||
+        is_withheld(path))
         return;
     if (!path_lies_in(*word, entry->real) && access(*word, F_OK) == 0 &&
         !digest_equal(digest_of(unfitted(*word, sent)), digest_of(path)))
