@@ -477,7 +477,7 @@ class Executor(Submitter):
                                   "Executor")
         if name is not None and job is not None:
             raise errors.BadParam("a job is shown under its own name; leave out name=", "Executor")
-        data = _paths_of(read_only, "read_only")
+        data = [os.path.expanduser(path) for path in _paths_of(read_only, "read_only")]
         copying = {"same_path": same_path, "read_only": data, "copy_folder": copy_folder}
         copy_option = next(filter(copying.get, copying), None)
         if copy_option and job is not None:

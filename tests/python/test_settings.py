@@ -126,6 +126,69 @@ def test_settings_in_installed_packages_reach_the_workers(vm):
         "which cannot be pickled; make that change in the initializer\n7 7\n")
 
 
+def test_settings_of_packages_fail_no_call_that_does_not_use_them(vm):
+    vm.write("site-packages/space/tool/__init__.py", """
+        import decimal, threading
+        LOCK, ITEM, SCREEN = threading.Lock(), None, None
+        class Box:
+            size = property(lambda self: 1, lambda self, size: SIZES.remove(size))
+            def twice(): pass
+        box, SIZES, K = Box(), [], 1
+    """)
+    vm.write("site-packages/space/tool/data", "text")
+    vm.write("client/site-packages/screen.py", "HOOK = None\nclass Window: pass")
+    vm.env["PYTHONPATH"] += f":{vm.tmp}/site-packages"
+    assert vm.python(f"""
+        import decimal, pvm, sys
+        sys.path.append("{vm.tmp}/client/site-packages")
+        import screen, space.tool as tool
+        def show():
+            import pkgutil
+            data = pkgutil.get_data("space.tool", "data").strip()
+            import decimal, space.tool as tool
+            with tool.LOCK:
+                return data, tool.K, tool.box.twice(2), decimal.getcontext().prec
+        decimal.getcontext().prec = 3
+        screen.HOOK = lambda: screen.Window
+        tool.SIZES.append(2)
+        tool.K, tool.box.size, tool.SCREEN = 5, 2, screen.Window()
+        tool.Box.twice = staticmethod(lambda x: 2 * x)
+        with pvm.Executor(1) as ex:
+            print(*ex.submit(show).result())
+            print(str(ex.submit(lambda: tool.SCREEN.size).exception())[:66])
+        tool.LOCK = None
+    """) == "b'text' 5 4 3\nthe script has changed space.tool.SCREEN, which a worker cannot re\n"
+
+
+def test_options_of_pandas_wait_for_the_end_of_its_import(vm):
+    pytest.importorskip("pandas")
+    assert vm.python("""
+        import numpy, pandas, pvm, threading
+        def show():
+            import pandas
+            return pandas.get_option("display.max_rows"), str(pandas.Series([1 / 3]).values)
+        numpy.set_printoptions(precision=2)
+        pandas.set_option("display.max_rows", 7)
+        pandas.set_option("display.float_format", threading.Lock().acquire)
+        with pvm.Executor(1) as ex:
+            print(*ex.submit(show).result())
+    """) == "7 [0.33]\n"
+
+
+def test_the_default_colormap_travels_with_its_colors(vm):
+    pytest.importorskip("matplotlib", "3.6")
+    assert vm.python("""
+        import matplotlib, pvm
+        def show():
+            return matplotlib.colormaps.get_cmap(None)(0), matplotlib.rcParams["interactive"]
+        matplotlib.colormaps.register(matplotlib.colors.ListedColormap(["red"], "own"))
+        matplotlib.rcParams["image.cmap"], matplotlib.rcParams["interactive"] = "own", True
+        with pvm.Executor(1) as ex:
+            color, is_interactive = ex.submit(show).result()
+        print(*color, is_interactive)
+    """) == "1.0 0.0 0.0 1.0 False\n"
+
+
 def test_what_each_process_makes_for_itself_stays_there(vm):
     vm.write("db.py", """
         import os, sqlite3

@@ -67,16 +67,31 @@ def _pandas_options(pandas: Any) -> Options:
 
 
 def _matplotlib_options(matplotlib: Any) -> Options:
-    """Only the client has a screen."""
-    return ((name, matplotlib.rcParams[name], matplotlib.rcParamsOrig[name])
-            for name in matplotlib.rcParamsOrig if not name.startswith(("backend", "interactive")))
+    """Only the client has a screen. A colormap may be that of a package which no call imports."""
+    for name in matplotlib.rcParamsOrig:
+        if not name.startswith(("backend", "interactive")):
+            value, default = matplotlib.rcParams[name], matplotlib.rcParamsOrig[name]
+            if name == "image.cmap" and isinstance(value, str) and value != default:
+                value = value, getattr(matplotlib, "colormaps", {}).get(value)
+            yield name, value, default
+
+
+def _set_matplotlib_option(matplotlib: Any, name: str, value: Any) -> None:
+    """A colormap's own name stays free, since its package may still register it."""
+    if name == "image.cmap" and isinstance(value, tuple):
+        value, colormap = value
+        if colormap is not None and value not in matplotlib.colormaps:
+            value += " (script)"
+            matplotlib.colormaps.unregister(value)
+            matplotlib.colormaps.register(colormap, name=value)
+    matplotlib.rcParams[name] = value
 
 
 _OPTIONS: dict[str, tuple[Callable[[Any], Options], Callable[[Any, str, Any], object]]] = {
     "decimal": (_decimal_options, lambda m, name, value: setattr(m.getcontext(), name, value)),
     "jax": (lambda m: iter([("jax_enable_x64", m.config.jax_enable_x64, False)]),
             lambda m, name, value: m.config.update(name, value)),
-    "matplotlib": (_matplotlib_options, lambda m, name, value: m.rcParams.update({name: value})),
+    "matplotlib": (_matplotlib_options, _set_matplotlib_option),
     "numpy": (_numpy_options, _set_numpy_option),
     "pandas": (_pandas_options, lambda m, name, value: m.set_option(name, value)),
     "torch": (lambda m: iter([("dtype", m.get_default_dtype(), m.float32)]),
@@ -87,9 +102,10 @@ _changed: dict[tuple[str, str], object] = {}  # by package and name; one that is
 
 def _find_options() -> Iterator[Setting]:
     """Each thread has its own options of decimal and numpy. A package may be half imported."""
-    if threading.current_thread() is threading.main_thread():
-        for package in sorted(_OPTIONS.keys() & sys.modules.keys()):
-            with suppress(AttributeError):
+    is_main = threading.current_thread() is threading.main_thread()
+    for package in sorted(_OPTIONS.keys() & sys.modules.keys()):
+        if is_main or package not in ("decimal", "numpy"):
+            with suppress(Exception):
                 _changed.update(((package, name), value)
                                 for name, value, default in _OPTIONS[package][0](
                                     sys.modules[package])
@@ -126,11 +142,11 @@ def _place_of(target: "ast.AST", imported: dict[str, tuple[str, Path]]) -> tuple
 
 
 @cache
-def _assigned_places(script: str) -> dict[tuple[str, Path], bool]:
-    """For each module and trail, whether the assignment is certain."""
+def _assigned_places(script: str) -> dict[tuple[str, Path], int]:
+    """For each module and trail, the first line that assigns it for certain, or else 0."""
     import ast
     imported: dict[str, tuple[str, Path]] = {}
-    places = {}
+    places: dict[tuple[str, Path], int] = {}
     try:
         tree = ast.parse("".join(linecache.getlines(script)))
     except (SyntaxError, ValueError):  # it has been edited since
@@ -147,7 +163,7 @@ def _assigned_places(script: str) -> dict[tuple[str, Path], bool]:
             for target in node.targets if isinstance(node, ast.Assign) else [node.target]:
                 for part in target.elts if isinstance(target, ast.Tuple) else [target]:
                     if not isinstance(part, ast.Name) and (place := _place_of(part, imported)):
-                        places[place] = is_certain
+                        places[place] = places.get(place) or (node.lineno if is_certain else 0)
     return places
 
 
@@ -161,21 +177,46 @@ def _part_at(module: str, trail: Path) -> Any:
     return part
 
 
+def _value_at(module: str, trail: Path) -> object:
+    """A class would unwrap a staticmethod."""
+    owner, (is_item, key) = _part_at(module, trail[:-1]), trail[-1]
+    if isinstance(owner, type) and not is_item and isinstance(vars(owner).get(key), staticmethod):
+        return vars(owner)[key]
+    return _part_at(module, trail)
+
+
+def _line_reached(script: str) -> int:
+    frame = sys._current_frames().get(threading.main_thread().ident or 0)
+    while frame and (frame.f_code.co_name, frame.f_code.co_filename) != ("<module>", script):
+        frame = frame.f_back
+    return frame.f_lineno if frame else sys.maxsize
+
+
 def _find_assignments() -> Iterator[Setting]:
-    """The settings of the standard library, such as sys.stdout, belong to their process."""
-    script = getattr(sys.modules["__main__"], "__file__", None)
-    for (module, trail), is_certain in _assigned_places(script).items() if script else ():
+    """The settings of the standard library, such as sys.stdout, belong to their process. Those in
+    rcParams are options."""
+    script = getattr(sys.modules["__main__"], "__file__", None) or ""
+    for (module, trail), line in _assigned_places(script).items() if script else ():
         file = getattr(sys.modules.get(module), "__file__", None) or ""
-        if top_of(module) not in (*sys.stdlib_module_names, "pvm") and is_installed(file):
-            with suppress(AttributeError, LookupError, TypeError, ImportError):
-                yield Setting(assign, module, trail, _part_at(module, trail), is_certain)
+        if (top_of(module) not in (*sys.stdlib_module_names, "pvm") and is_installed(file) and
+                (False, "rcParams") not in trail):
+            with suppress(Exception):
+                yield Setting(assign, module, trail, _value_at(module, trail),
+                              0 < line <= _line_reached(script))
+
+
+def _package_of(module: str) -> str:
+    """A namespace, such as google, is none."""
+    parts = module.split(".")
+    names = (".".join(parts[:count]) for count in range(1, len(parts)))
+    return next((name for name in names if getattr(sys.modules.get(name), "__file__", 0)), module)
 
 
 def find() -> dict[str, list[Setting]]:
-    """By top-level package."""
+    """By package."""
     found: dict[str, list[Setting]] = {}
     for setting in *_find_options(), *_find_assignments():
-        found.setdefault(top_of(setting.module), []).append(setting)
+        found.setdefault(_package_of(setting.module), []).append(setting)
     return found
 
 
@@ -191,3 +232,17 @@ def assign(module: str, trail: Path, value: object) -> None:
         owner[key] = value
     else:
         setattr(owner, key, value)
+
+
+def force(setting: Setting, stand_in: object) -> None:
+    """Puts `stand_in` in the place of the value, past the checks of pandas and matplotlib."""
+    package, name = sys.modules.get(setting.module), setting.trail[0][1]
+    if setting.repeat is set_option and setting.module == "pandas":
+        table, key = getattr(package, "_config").config._get_root(name)
+    elif setting.repeat is set_option and setting.module == "matplotlib":
+        table, key = getattr(package, "rcParams"), name
+    else:
+        return setting.repeat(setting.module, setting.trail, stand_in)
+    if key not in table:
+        raise KeyError(key)
+    dict.__setitem__(table, key, stand_in)

@@ -24,6 +24,12 @@ class _Watch:
             return spec
         return None
 
+    def __getattr__(self, name: str) -> Any:
+        """pkgutil.get_data() asks the loader before the import."""
+        if name.startswith(("get_", "is_package")):
+            return getattr(self._loader, name)
+        raise AttributeError(name)
+
     def create_module(self, spec: ModuleSpec) -> Any:
         return self._loader.create_module(spec)
 

@@ -34,6 +34,7 @@ class Variable(NamedTuple):
     uses: tuple["Variable", ...]  # the variables whose objects `data` refers to
     content: int = 0  # a hash of the value, from the first process that has sent it
     checksum: int | None = None  # for an object of the user's module that a worker cannot load
+    is_for_package: bool = False  # it travels only for the settings of an installed package
 
 
 Variables = tuple[Variable, ...]  # each stands behind those that it needs
@@ -108,8 +109,12 @@ class RemoteMain:
     def install(self, variables: Iterable[Variable]) -> None:
         known: dict[bytes, _Loaded] = {}
         for variable in variables:
-            if not (self._actor and self._is_actors(variable)):
-                self._load(variable, known)
+            try:
+                if not (self._actor and self._is_actors(variable)):
+                    self._load(variable, known)
+            except ModuleNotFoundError as error:
+                if not (variable.is_for_package and _settings.can_wait(variable.name, error)):
+                    raise
         _settings.apply_due()
 
     def has(self, name: str) -> bool:
@@ -155,7 +160,7 @@ class RemoteMain:
         return self._loaded[name].value
 
     def _load(self, variable: Variable, known: dict[bytes, _Loaded]) -> _Loaded:
-        name, stamp, data, _, content, _ = variable
+        name, stamp, data, _, content, *_ = variable
         if stamp in known:
             return known[stamp]
         uses = [self._load(used, known) for used in variable.uses]

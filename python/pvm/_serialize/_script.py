@@ -217,11 +217,15 @@ class Snapshot:
         return tuple(filter(None, found.values()))
 
     def settings(self) -> Variables:
-        """Those of the user's modules, with all that they need."""
+        """Those of the user's modules and of installed packages, with all that they need."""
         found: dict[str, Variable | None] = {}
+        values = outbox.values
         with self._script.lock:
-            self._gather(outbox.values, set(), found)
-        return tuple(filter(None, found.values()))
+            self._gather([name for name in values if not values[name].is_installed], set(), found)
+            own = set(found)
+            self._gather(values, set(), found)
+        return tuple(variable if variable.name in own else variable._replace(is_for_package=True)
+                     for variable in found.values() if variable)
 
     def warn_of_generator(self, name: str) -> None:
         if name not in self._script.generators | self._script.initialized:

@@ -7,7 +7,8 @@ the module. A worker applies them once it has imported that module. Before each 
 modules that the client had by then, since they may have copied the earlier values.
 
 A value that cannot be pickled is left for the worker to make if the module has made it on demand,
-as it would a connection. Any other becomes an Unsent, whose use raises.
+as it would a connection. Any other becomes an Unsent, whose use raises. So does a setting of an
+installed package that a worker cannot repeat, since most calls do not depend on it.
 
 Stored jobs name the functions and classes of this file.
 """
@@ -27,6 +28,7 @@ from .._api import _module_state, _package_settings, _pickling
 from .._api._module_state import ABSENT, DICTS, Change, State, Step, Trail, attributes_of
 from .._api._package_settings import Path, Setting
 from .._api._pickling import ATOMS, Reduced
+from .._base import _logs
 from .._base._arrays import is_array
 from .._base._imported import on_import
 from .._base._locks import RLock
@@ -64,15 +66,14 @@ class Settings(NamedTuple):
 class Unsent:
     """Stands for a value that cannot be pickled. An initializer may replace it."""
 
-    def __init__(self, title: str) -> None:
-        self._title = title
+    def __init__(self, title: str, cause: str = "cannot be pickled") -> None:
+        self._title, self._cause = title, cause
 
-    def __reduce__(self) -> tuple[type, tuple[str]]:
-        return Unsent, (self._title,)
+    def __reduce__(self) -> tuple[type, tuple[str, str]]:
+        return Unsent, (self._title, self._cause)
 
     def _refuse(self, *_: object, **__: object) -> NoReturn:
-        raise errors.BadType(f"the script has changed {self._title}, which cannot be pickled; make "
-                             "that change in the initializer", "submit")
+        raise errors.BadType(_complaint(self._title, self._cause), "submit")
 
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("__"):
@@ -82,6 +83,10 @@ class Unsent:
     __bool__ = __call__ = __iter__ = __getitem__ = __setitem__ = __enter__ = __exit__ = _refuse
     __len__ = __str__ = __eq__ = __contains__ = _refuse
     __hash__ = object.__hash__
+
+
+def _complaint(title: str, cause: str) -> str:
+    return f"the script has changed {title}, which {cause}; make that change in the initializer"
 
 
 def _title(module: str, trail: Path) -> str:
@@ -252,8 +257,9 @@ def _pack_package(package: str, settings: list[Setting],
             if not setting.is_certain:
                 continue
             setting = setting._replace(value=Unsent(_title(setting.module, setting.trail)))
-        data = _plain([trail, setting])
-        assignments.append(Assignment(trail, REPEAT, data or setting, bool(data)))
+        if data := _plain([setting.value]):
+            setting = setting._replace(value=data)
+        assignments.append(Assignment(trail, REPEAT, setting, bool(data)))
     return Settings(package, (Stage(0, (), _plain(assignments) or assignments),), True)
 
 
@@ -312,6 +318,7 @@ os.register_at_fork(after_in_child=lambda: setattr(outbox, "_lock", RLock()))
 _received: dict[str, Settings] = {}  # an executor within a call passes them on
 _pending: dict[str, list[Stage]] = {}  # by module
 _importing: list[str] = []
+_imported: set[str] = set()  # the installed packages whose code has run to its end
 # By module and trail: the number of the stage, and the pickle of the value if it had its own.
 _applied: dict[tuple[str, Path], tuple[int, object]] = {}
 
@@ -358,18 +365,33 @@ def _refill(own: Any, value: Any) -> bool:
     return True
 
 
+def _repeat(setting: Setting, is_pickled: bool) -> None:
+    """A package may have no such place here, or refuse the Unsent too."""
+    value: Any = setting.value
+    try:
+        setting.repeat(setting.module, setting.trail,
+                       pickle.loads(value)[0] if is_pickled else value)
+        return
+    except Exception as error:
+        title, cause = _title(setting.module, setting.trail), f"a worker cannot repeat ({error!r})"
+    if setting.is_certain:
+        with suppress(Exception):
+            return _package_settings.force(setting, Unsent(title, cause))
+    _logs.warn_once(_complaint(title, cause), title)
+
+
 def _assign(module: str, stage: int, assignment: Assignment) -> None:
     trail, action, value, is_pickled = assignment
     last_stage, last_value = _applied.get((module, trail), (-1, None))
     if stage < last_stage or (is_pickled and (stage, value) == (last_stage, last_value)):
         return  # calls may have changed it since
-    if is_pickled:
+    if is_pickled and action != REPEAT:
         assert isinstance(value, bytes)
         value = pickle.loads(value)[1]
     _applied[module, trail] = stage, assignment.value if is_pickled else None
     if action == REPEAT:
         assert isinstance(value, Setting)
-        return value.repeat(value.module, value.trail, value.value)
+        return _repeat(value, is_pickled)
     owner = _part_at(module, trail[:-1])
     is_item, key = trail[-1]
     if action == REFILL and _refill(owner[key] if is_item else getattr(owner, key, None), value):
@@ -396,17 +418,28 @@ def _apply(module: str, stage: Stage) -> None:
         try:
             _assign(module, stage.number, assignment)
         except (LookupError, AttributeError, TypeError, ValueError) as error:
-            title = _title("" if assignment.action == REPEAT else module, assignment.trail)
-            raise errors.BadType(
-                f"the script has changed {title.lstrip('.')}, which a worker cannot "
-                f"repeat ({error!r}); make that change in the initializer", "submit") from None
+            cause = f"a worker cannot repeat ({error!r})"
+            raise errors.BadType(_complaint(_title(module, assignment.trail), cause),
+                                 "submit") from None
+
+
+def _is_ready(module: str) -> bool:
+    """An installed package is in sys.modules while it imports others, which may have settings."""
+    if module not in sys.modules:
+        return False
+    return (not _received[module + SUFFIX].is_installed or module in _imported or
+            not getattr(getattr(sys.modules[module], "__spec__", None), "_initializing", False))
+
+
+def _after_import(package: str) -> None:
+    _imported.add(package)
+    apply_due()
 
 
 def apply_due() -> None:
     """A stage that has failed stays due, so that no later call runs without it."""
     for module, stages in list(_pending.items()):
-        while (stages and module in sys.modules and
-               {module, *stages[0].imports}.isdisjoint(_importing)):
+        while stages and _is_ready(module) and {module, *stages[0].imports}.isdisjoint(_importing):
             _importing.append(module)  # the stage's own imports must not apply it again
             try:
                 _apply(module, stages[0])
@@ -417,11 +450,17 @@ def apply_due() -> None:
 
 def receive(settings: Settings) -> None:
     is_new = settings.module not in _pending
+    _received[settings.module + SUFFIX] = settings
     _pending[settings.module] = list(settings.stages)
     if is_new and settings.is_installed:
-        on_import(settings.module, lambda _: apply_due(), is_checked=True)
-    _received[settings.module + SUFFIX] = settings
+        on_import(settings.module, lambda _: _after_import(settings.module), is_checked=True)
     outbox.values = outbox.values | _received
+
+
+def can_wait(name: str, error: ModuleNotFoundError) -> bool:
+    """True if only a use of the global `name` has to fail. Settings must arrive, unless they are
+    those of the very package that this host lacks."""
+    return not name.endswith(SUFFIX) or name.startswith(f"{error.name}.")
 
 
 @contextmanager
