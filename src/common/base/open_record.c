@@ -18,7 +18,8 @@ enum {
     AWAITS_OVERWRITE = 4,
     AWAITS_APPEND = 8,
     IS_EXEMPT = 16,
-    IS_LACK = 32
+    IS_LACK = 32,
+    HAS_PURPOSE = 64 /* and the bits above it, by enum open_purpose */
 };
 
 void open_record_init(struct open_record *record, uint32_t site, uint32_t site_count)
@@ -276,6 +277,16 @@ void open_entry_restart(struct open_entry *entry)
 void open_entry_exempt(struct open_entry *entry)
 {
     entry->progress |= IS_EXEMPT;
+}
+
+void open_entry_note_purpose(struct open_entry *entry, enum open_purpose purpose)
+{
+    entry->progress |= (uint32_t)HAS_PURPOSE << purpose;
+}
+
+bool open_entry_was_missed(const struct open_entry *entry, enum open_purpose purpose)
+{
+    return entry->flags & OPEN_HAS_MISSED && entry->progress & (uint32_t)HAS_PURPOSE << purpose;
 }
 
 bool open_entry_has_begun(const struct open_entry *entry)

@@ -165,6 +165,12 @@ enum {
     OPEN_ANY_CHANGE = OPEN_HAS_CREATED | OPEN_HAS_WRITTEN | OPEN_HAS_REMOVED | OPEN_HAS_CHANGED_MODE
 };
 
+/* The purpose for which a failed call needed a missing name. A mere look has none. */
+enum open_purpose {
+    OPEN_FOR_READING,
+    OPEN_FOR_OUTPUT /* as the directory of a new name */
+};
+
 struct open_file_state {
     uint64_t inode, size_bytes, mtime_ns;
 };
@@ -214,6 +220,8 @@ const struct open_entry *open_record_next_changed(const struct open_record *reco
                                                   const struct open_entry *entry, uint32_t since);
 /* Returns nullptr if |name| has not been used. */
 const struct open_entry *open_record_lookup(const struct open_record *record, const char *name);
+
+bool open_entry_was_missed(const struct open_entry *entry, enum open_purpose purpose);
 
 static inline const char *open_entry_name(const struct open_record *record,
                                           const struct open_entry *entry)
@@ -293,6 +301,8 @@ void open_entry_restart(struct open_entry *entry);
 bool open_entry_has_begun(const struct open_entry *entry);
 /* Keeps it from readers until it is changed or executed. */
 void open_entry_exempt(struct open_entry *entry);
+/* Precedes the OPEN_MISSES. */
+void open_entry_note_purpose(struct open_entry *entry, enum open_purpose purpose);
 void open_entry_note(struct open_record *record, struct open_entry *entry, enum open_event event,
                      uint64_t now_us);
 /* True if it was opened for writing, and no write through that opening has been noticed yet. */

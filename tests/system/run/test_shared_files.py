@@ -4,6 +4,7 @@ import os
 import re
 import shutil
 import signal
+import sys
 
 import pytest
 
@@ -71,7 +72,12 @@ LINES = [
     ("RUN '[ -d o ] || mkdir o; echo {} >>o/r' ::: 1 2; cat o/r", "1\n2\n", 0, QUIET),
     ("RUN '[ -e n ] || echo 7 >n; cat n; : {}' ::: 1 2", "7\n7\n", 0, QUIET),
     ("RUN 'echo 0 >status; : {}' ::: 1 2", "", 0, QUIET),
+    ("RUN '[ -e n ] || echo 7 >n; : {}' ::: 1 2; cat n", "7\n", 0, QUIET),
     # Reading and then changing.
+    (f"""printf "{BYTES.replace("%s", "not f.tell()").replace(", 10", "")}" >s
+         RUN python3 -S s ::: 1 2""", "", 255, "header line"),
+    (f"RUN '{COUNT}' ::: 7 7", "", 255, "read and then changed n"),
+    ("RUN '[ -e n ] && n=$(cat n); echo $((n + 1)) >n; : {}' ::: 1 2", "", 255, "changed n"),
     (f"RUN '{COUNT}' ::: 1 1", "", 255, "read and then changed n"),
     (f"RUN '[ -e n ] || echo 0 >n; {COUNT}' ::: 1 1", "", 255, "read and then changed n"),
     (f"""printf "{BYTES.replace("%s", "not f.tell()")}" >s; RUN python3 -S s ::: 1 2""", "", 255,
@@ -144,6 +150,16 @@ def common_desk(build):
 def test_line(corner, line, out, status, err):
     line = line.replace("RUN", "pvm run -kj1 --only-hosts -S north")
     corner.sh("mkdir p; cd p; " + line, out, status, err)
+
+
+def test_numpy_appends_equal_arrays(corner):
+    pytest.importorskip("numpy")
+    corner.write("s.py", """
+        import numpy
+        with open("r", "ab") as file:
+            numpy.arange(20, dtype="i1").tofile(file)""")
+    corner.sh(f"pvm run -kj1 --only-hosts -S north {sys.executable} s.py ::: 1 2; wc -c <r", "40\n",
+              err="")
 
 
 def test_fortran_overwrites_and_appends(corner):

@@ -70,6 +70,39 @@ def test_without_another_host_the_run_fails(vm, north, options):
     assert results(vm) == {"out.1": "10\n", "out.2": "20\n"}
 
 
+def test_old_lines_of_a_hosts_file_do_not_come_back(vm, north):
+    line = f'{AWAY} -j1 -S north --return ~/n "echo {{}} >>$HOME/n" :::'
+    vm.sh(f"{line} 1 2; {line} 3; cat ~/n", "1\n2\n3\n")
+    vm.sh(f"sed -i 3d ~/n; {line} 4", "", 255, "old version")
+    vm.sh(f"rm ~/n; {line} 5", "", 255, "Remove it there")
+    vm.sh(f"test ! -e ~/n && {line.replace('>>', '>')} 6; cat ~/n", "6\n")
+
+
+def test_the_remedies_for_results_in_the_home_work(vm, north):
+    """The hosts' homes have other paths than hers."""
+    (vm.home / "out").mkdir()
+    for job, status in ("echo {} >~/total", 1), ("echo {} >~/out/{}", 255):
+        done = vm.sh(f"{AWAY} -S north '{job}' ::: 1", "", status, "below your working")
+        assert "--return" not in done.err and "--read-only" not in done.err
+    job, remedy = '"echo {} >$HOME/out/{}" ::: 1 2 3', "--return ~/'out/*'"
+    vm.sh(f"{AWAY} -S north {job}", "", 255, remedy)
+    vm.sh(f"{AWAY} -S north,south {remedy} {job} && cat ~/out/*", "1\n2\n3\n")
+    vm.sh(f'{AWAY} -S north "echo {{}} >$HOME/out/new" ::: 1', "", 1, "--return ~/out/new")
+    done = vm.sh(f'{AWAY} -S north "echo {{}} >>$HOME/out/log" ::: 1', "", 1, "below your working")
+    assert "--return" not in done.err
+
+
+def test_python_takes_data_in_the_home_as_its_messages_name_them(vm, north):
+    assert vm.python("""
+        import os, pvm
+        read = lambda: open(os.path.expanduser("~/more")).read()
+        with open(os.path.expanduser("~/more"), "w") as file:
+            file.write("5")
+        with pvm.Executor(1, hosts=["north"], read_only=["~/more"]) as pool:
+            print(pool.options(host="north").submit(read).result())
+    """).out == "5\n"
+
+
 def test_the_users_computer_takes_the_jobs_that_need_her_files(vm, hosts):
     hosts.make("bare")
     write(vm.home / "data/k", "10\n")

@@ -187,6 +187,8 @@ static struct file_note note_for(const struct origin *origin, const char *path, 
         note.source = path_key(path);
         note.sent_mtime_ns = scratch_lent_mtime_ns(collection->scratch, path);
         note.uses = note.is_in_place ? 0 : uses_of_outside_file(&collection->uses, path, status);
+        const uint64_t *first_bytes = map_get(&collection->scratch->first_sizes, note.source);
+        note.sent_bytes = first_bytes && !note.sent_mtime_ns ? *first_bytes : 0;
         return note;
     }
     const struct known *known = map_get(&collection_tree(collection)->known,
@@ -385,10 +387,39 @@ static bool are_all_old(const struct collection *collection, const struct strbuf
     return true;
 }
 
+static void note_first_size(void *sizes, const char *path, const char *below,
+                            const struct stat *status)
+{
+    if (!S_ISREG(status->st_mode) || map_get(sizes, path_key(path)))
+        return;
+    uint64_t *size_bytes = entry_make(sizes, path_key(path), sizeof(*size_bytes));
+    *size_bytes = (uint64_t)status->st_size;
+}
+
+/* A result at an absolute path stays on the host, where a later run may continue it. So this notes
+ * the sizes of such files before the first job that names them. */
+static void note_first_sizes(struct collection *collection, const char *word, const char *value)
+{
+    struct map *sizes = &collection->scratch->first_sizes;
+    struct strbuf name = {0}, names = {0}, ignored = {0};
+    template_expand_for(&collection->setup->template, word, collection->job, value, &name);
+    if (*strbuf_text(&name) == '/' && set_add(&collection->scratch->sized, path_key(name.text))) {
+        text_cut(&name, 0);
+        find_word(&(struct origin){.collection = collection}, word, value, &name, &names);
+    }
+    WORDS_EACH(found, &names)
+        if (*found == '/')
+            tree_walk(found, note_first_size, sizes, &ignored);
+    strbuf_fini(&name);
+    strbuf_fini(&names);
+    strbuf_fini(&ignored);
+}
+
 static void expect_return(struct collection *collection, const char *word, const char *value)
 {
     make_folders_for(collection, word, value);
     note_old(collection, word, value);
+    note_first_sizes(collection, word, value);
 }
 
 void collection_begin(struct collection *collection)

@@ -49,6 +49,8 @@ struct scratch {
     struct map lent;         /* hash of a path -> struct lent */
     struct map jobs;         /* job -> struct loan */
     struct map ways;         /* stamps of the folders that lead to lent files */
+    struct map first_sizes;  /* hash of a result's absolute path -> uint64_t */
+    struct map sized;        /* the set of the names of --return that it covers */
     struct map journaled;    /* stamps: run/files/collect.h */
     char cache[PATH_BYTES];  /* the mirror's files: run/files/intake.h */
     bool has_left;           /* it has SCRATCH_LEFT */

@@ -133,7 +133,8 @@ static bool is_compiled(const char *path)
 
 /* Jobs that all miss a counter and begin it make equal files, as do those that all build an index.
  * But a counter holds only a number, and unlike a stored result it is not written just once and
- * then read. cp and tar create their files exclusively. */
+ * then read. cp and tar create their files exclusively. Many jobs look for a file before they write
+ * it, so without an attempt to read it the number must be a count's first. */
 static bool is_counter(const struct open_entry *entry, const char *path, const struct stat *status)
 {
     char start[START_BYTES], *end;
@@ -141,8 +142,10 @@ static bool is_counter(const struct open_entry *entry, const char *path, const s
         entry->flags & (OPEN_HAS_EXCLUDED | OPEN_HAS_REMOVED_NOTHING | OPEN_HAS_APPENDED) ||
         (entry->flags & OPEN_HAS_READ && entry->write_count <= 1))
         return false;
-    (void)strtoll(read_start(path, start), &end, 10);
-    return end > start && (off_t)(end + strspn(end, " \t\r\n") - start) == status->st_size;
+    const long long number = strtoll(read_start(path, start), &end, 10);
+    return end > start && (off_t)(end + strspn(end, " \t\r\n") - start) == status->st_size &&
+           (entry->flags & OPEN_HAS_READ || open_entry_was_missed(entry, OPEN_FOR_READING) ||
+            number == 0 || number == 1);
 }
 
 /* ---- removals ---- */

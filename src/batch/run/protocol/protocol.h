@@ -270,7 +270,7 @@ struct file_note {
     /* On the way back. */
     uint64_t source;        /* a hash of its path on the host; 0 = in the job's own tree */
     uint64_t sent_mtime_ns; /* of the file that the job found under this name; 0 = none */
-    uint64_t sent_bytes;    /* the size of that file; only with |uses| */
+    uint64_t sent_bytes;    /* its size, or that of the host's own before the run; with |uses| */
     unsigned uses;          /* enum use_flag; 0 = not watched, or the contents are as sent */
     struct strbuf target;   /* of a link, if the sender is not to read that itself */
     bool is_common;         /* --return gives all jobs this name */

@@ -51,8 +51,16 @@ static struct writer writer_of(const struct file_note *note)
     return dash && str_equal(dash, "-shm") ? (struct writer){} : writer_of_note(note);
 }
 
+static bool is_text_line(const char *line, ssize_t length)
+{
+    for (ssize_t i = 0; i < length; i++)
+        if ((unsigned char)line[i] < '\a')
+            return false;
+    return line[length - 1] == '\n';
+}
+
 /* True if the first line of |path| is also that of the file |added|, or without one occurs in
- * |path| again. */
+ * |path| again. The end of a binary header is unknown, so there an equal start counts. */
 static bool repeats_first_line(const char *path, const char *added)
 {
     FILE *file = fopen(path, "re"), *other = added ? fopen(added, "re") : file;
@@ -62,8 +70,10 @@ static bool repeats_first_line(const char *path, const char *added)
     bool is_repeated = false;
     for (ssize_t got; length > 0 && !is_repeated && (got = getline(&line, &room, other)) > 0;) {
         is_repeated = got == length && memcmp(line, first, (size_t)length) == 0;
-        if (added)
+        if (added) {
+            is_repeated |= *line == *first && !is_text_line(line, got);
             break;
+        }
     }
     free(first);
     free(line);
@@ -77,6 +87,17 @@ static bool repeats_first_line(const char *path, const char *added)
 static bool has_measured_nothing(struct writer writer)
 {
     return writer.uses & USE_MEASURES && !writer.had_bytes;
+}
+
+static bool is_stale(const struct unpacking *unpacking, enum ours ours)
+{
+    const struct file_note *note = &unpacking->receiver.note;
+    const bool has_continued = note->uses & USE_READS ||
+                               (note->uses & USE_APPENDS && !(note->uses & USE_REPLACES));
+    if (!note->source || !has_continued || note->sent_bytes == 0)
+        return false;
+    return ours == OURS_ABSENT ||
+           (ours == OURS_OLDER && (uint64_t)unpacking->ours.st_size < note->sent_bytes);
 }
 
 static uint64_t rival_of(const struct unpacking *unpacking)
@@ -108,6 +129,7 @@ struct writers_facts writers_gather(const struct unpacking *unpacking,
     facts.is_gone = is_absent && facts.writer.had_file && writers_is_at_home(unpacking);
     facts.can_join = !note->source && note->linked.length == 0 &&
                      (is_absent || S_ISREG(unpacking->ours.st_mode));
+    facts.is_stale = is_stale(unpacking, facts.ours);
     facts.extends = facts.ours == OURS_OLDER && file_receiver_extends(&unpacking->receiver);
     facts.has_header = has_measured_nothing(facts.writer) && facts.can_join && !is_absent &&
                        repeats_first_line(unpacking->receiver.path.text,
@@ -146,7 +168,9 @@ static const char *deed_of(const struct file_note *note)
 static void describe_rival(const struct unpacking *unpacking, uint64_t rival, enum ours ours,
                            struct strbuf *text)
 {
-    if (ours == OURS_OLDER)
+    if (is_stale(unpacking, ours))
+        text_addf(text, "of which that host has an old version that you lack");
+    else if (ours == OURS_OLDER)
         text_addf(text, "without having your version of it");
     else if (rival && !unpacking->to->kinship)
         text_addf(text, "which job %" PRIu64 " has changed too", rival);
@@ -159,7 +183,11 @@ static void describe_remedy(const struct unpacking *unpacking, enum ours ours, s
 {
     const struct file_note *note = &unpacking->receiver.note;
     const bool is_call = unpacking->to->kinship != nullptr;
-    if (ours == OURS_OLDER)
+    if (is_stale(unpacking, ours) && ours == OURS_ABSENT)
+        text_addf(text, ". Remove it there, or write it below your working directory");
+    else if (note->source && *note->name.text == '/' && ours == OURS_OLDER)
+        text_addf(text, ". Write it below your working directory");
+    else if (ours == OURS_OLDER)
         text_addf(text, ". Send your file along, or move it away");
     else
         text_addf(text, ". Give each %s a file of its own", is_call ? "call" : "job");

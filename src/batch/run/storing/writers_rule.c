@@ -57,7 +57,7 @@ bool writers_knows_ours(const struct writers_facts *facts)
 {
     switch (facts->ours) {
     case OURS_ABSENT:
-        return !facts->is_gone;
+        return !facts->is_gone && !facts->is_stale;
     case OURS_TORN:
     case OURS_UP_TO_DATE:
     case OURS_CONTINUED:
@@ -66,7 +66,7 @@ bool writers_knows_ours(const struct writers_facts *facts)
     case OURS_AS_SENT:
         return true;
     case OURS_OLDER: /* a host's own file, which an earlier run has returned */
-        return facts->extends && !facts->can_join;
+        return facts->extends && !facts->can_join && !facts->is_stale;
     default:
         return false;
     }
@@ -86,7 +86,7 @@ static bool dependent_conflicts(const struct writers_facts *facts)
 
 static bool conflicts(const struct writers_facts *facts)
 {
-    if (facts->is_misfit && facts->ours != OURS_EQUAL)
+    if (facts->is_stale || (facts->is_misfit && facts->ours != OURS_EQUAL))
         return true;
     if (writers_knows_ours(facts))
         return false;

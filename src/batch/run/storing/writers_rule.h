@@ -34,6 +34,7 @@ struct writers_facts {
     enum ours ours;
     bool has_rival;  /* another job has done more than overwrite ours */
     bool is_gone;    /* the job was sent ours, which has been removed since */
+    bool is_stale;   /* the job has continued an old file of its host, which had more than ours */
     bool extends;    /* theirs begins with all bytes of ours */
     bool can_join;   /* the job had a plain file to itself, and ours is plain or absent */
     bool has_header; /* with USE_MEASURES: theirs begins with the first line of ours */

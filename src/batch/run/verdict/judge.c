@@ -222,6 +222,8 @@ static enum fault judge_miss(struct trial *trial)
         return FAULT_NONE;
     if (fact->flags & FACT_IS_BESIDE_PROGRAM)
         return FAULT_MISSING_BESIDE_PROGRAM;
+    if (is_directory && fact->flags & FACT_IS_FOR_OUTPUT)
+        return FAULT_MISSING_FOR_OUTPUT;
     return ignore_is_secret(fact->path, is_directory) ? FAULT_MISSING_SECRET : FAULT_MISSING;
 }
 

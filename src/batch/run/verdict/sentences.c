@@ -9,8 +9,8 @@
 
 /* F is the file, H the host and D the detail; I is the fact's own detail. Of the remedies, S sends
  * a file from outside, C copies the directory and N renews the copy, P and A waive the rule for the
- * file and for all, W chooses the host's own directory, and R brings a result back. M gets her
- * software to the host, and ends the sentence; O chooses the host's software. */
+ * file and for all, W chooses the host's own directory, R brings a result back, and B those in
+ * a directory. M gets her software to the host, and ends the sentence; O chooses the host's. */
 static const char *const patterns[] = {
     [FAULT_DIFFERS] = "used %F on %H, which differs from yours; %S, or let each host use its own "
                       "with %P",
@@ -24,6 +24,7 @@ static const char *const patterns[] = {
     [FAULT_MISSING_BESIDE_PROGRAM] = "looked for %F beside a program that runs from PVM's cache on "
                                      "%H; install both there, or keep both in your working "
                                      "directory and use a relative path, or do without it with %P",
+    [FAULT_MISSING_FOR_OUTPUT] = "tried to write into %F, which you have and %H lacks; %B",
     [FAULT_LISTING_LACKS] = "listed %F on %H, where it lacks your %D; %S, or let each host use its "
                             "own with %P",
     [FAULT_LISTING_HAS] = "listed %F on %H, where it has %D and yours does not; %S, or let each "
@@ -122,17 +123,23 @@ static void add_remedy(const struct brief *brief, const struct fact *fact, char 
                        const char *file, struct strbuf *text)
 {
     const bool is_python = brief->work == WORK_CALLS;
-    char package[PATH_BYTES];
-    if (strchr("SR", letter) && brief_has_in_project(brief, fact->path)) {
+    const bool can_return = brief->work == WORK_JOBS && !(fact->flags & FACT_CANNOT_RETURN);
+    char package[PATH_BYTES], pattern[PATH_BYTES];
+    if (strchr("SRB", letter) && brief_has_in_project(brief, fact->path)) {
         text_addf(text, "%s", same_path_remedy(brief));
     } else if (letter == 'C' && (brief_has_in_project(brief, fact->path) || *file == '.')) {
         text_addf(text, "%s", copy_remedy(brief));
     } else if (strchr("SC", letter)) {
         text_addf(text, "send yours with ");
         add_option(brief, "--read-only", "read_only", file, text);
-    } else if (letter == 'R' && brief->work == WORK_JOBS) {
+    } else if (letter == 'R' && can_return) {
         text_addf(text, "write it below your working directory, bring it back with ");
         add_option(brief, "--return", "", file, text);
+    } else if (letter == 'B' && can_return) {
+        text_addf(text, "write below your working directory, or bring the files back with ");
+        add_option(brief, "--return", "", path_format(pattern, "%s/*", file), text);
+    } else if (letter == 'B') {
+        text_addf(text, "write below your working directory");
     } else if (letter == 'R') {
         text_addf(text, "write it below your working directory");
     } else if (letter == 'N') {

@@ -14,6 +14,7 @@ enum fault {
     FAULT_MISSING_SECRET,
     FAULT_MISSING_VENV,
     FAULT_MISSING_BESIDE_PROGRAM,
+    FAULT_MISSING_FOR_OUTPUT,
     FAULT_LISTING_LACKS, /* the detail is the entry */
     FAULT_LISTING_HAS,
     FAULT_PACKAGE, /* the detail is her version */

@@ -134,6 +134,16 @@ static bool has_missed(unsigned flags)
                                                                    flags & OPEN_HAS_READ_FIRST));
 }
 
+/* --return takes a path as it stands, also on a host whose home lies elsewhere. */
+static unsigned flags_of_result(const struct use *use)
+{
+    const bool has_appended = use->flags & OPEN_HAS_APPENDED &&
+                              !(use->flags & (OPEN_HAS_EMPTIED | OPEN_HAS_REPLACED));
+    return use->region != REGION_BESIDE && (has_appended || !str_equal(use->here, use->there))
+               ? FACT_CANNOT_RETURN
+               : 0;
+}
+
 /* Until the work has ended, it may still make the file. */
 static void tell_miss(const struct hearing *hearing, const struct use *use)
 {
@@ -141,6 +151,8 @@ static void tell_miss(const struct hearing *hearing, const struct use *use)
     struct fact fact = fact_of(hearing, use, FACT_MISS, OPEN_LAST_MISS);
     if (location_is_among(hearing->around.scene->returned, use->here))
         return; /* the user has called it a result */
+    if (open_entry_was_missed(use->entry, OPEN_FOR_OUTPUT) && !(use->flags & OPEN_ANY_CHANGE))
+        fact.flags |= FACT_IS_FOR_OUTPUT | flags_of_result(use);
     if (use->flags & OPEN_ANY_CHANGE || !hearing->has_ended) {
         if (use->region == REGION_TEMPORARY || use->region == REGION_SETTINGS)
             return;
@@ -310,6 +322,7 @@ static void tell_change(struct hearing *hearing, const struct use *use)
         if (!is_temporary)
             find_base(hearing, use, base);
         fact.detail = base;
+        fact.flags |= flags_of_result(use);
         add_contents(hearing, use, &status, &fact);
         fact_write(&fact, hearing->evidence);
     }

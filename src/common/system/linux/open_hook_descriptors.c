@@ -105,6 +105,9 @@ static bool is_asked_by_script(unsigned count)
     return Py_IsInitialized && count > 2 && frame > second_frame + margin_bytes;
 }
 
+/* numpy's tofile() makes a stream for Python's file, and asks both for their positions. */
+static thread_local uint32_t streamed_id __attribute__((tls_model("initial-exec")));
+
 /* A program may write a header line because of the answer. R asks by itself at many points. */
 static void note_question(int fd, const void *caller)
 {
@@ -113,7 +116,10 @@ static void note_question(int fd, const void *caller)
         return;
     const int saved_errno = errno;
     const unsigned count = tracks_count_question(library_view(), fd);
-    if (count > 0 && (is_asked_by_script(count) || count > count_routine_questions(caller)))
+    if (count == 1)
+        streamed_id = 0;
+    if (count > 0 && id != streamed_id &&
+        (is_asked_by_script(count) || count > count_routine_questions(caller)))
         notes_event(library_view(), id, OPEN_MEASURES);
     errno = saved_errno;
 }
@@ -128,7 +134,10 @@ static void note_tell(FILE *stream, const void *caller)
 {
     const int saved_errno = errno, fd = fileno(stream);
     errno = saved_errno;
+    streamed_id = 0;
     note_question(fd, caller);
+    if (Py_IsInitialized)
+        streamed_id = tracks_awaited_id(fd);
 }
 
 /* Programs that were built before glibc 2.33 call the name with an x. */

@@ -219,8 +219,12 @@ static void note_miss(struct view *view, const struct call *call)
         at = call->source;
     else if (is_creating(call))
         wishes |= NAME_OF_PARENT;
-    view_note(view, names_find(view, at, wishes),
-              call->kind == CALL_REMOVE ? OPEN_REMOVES_NOTHING : OPEN_MISSES);
+    const uint32_t id = names_find(view, at, wishes);
+    if (id && wishes & NAME_OF_PARENT)
+        open_entry_note_purpose(view_entry(view, id), OPEN_FOR_OUTPUT);
+    else if (id && call->kind == CALL_OPEN && !(call->flags & (O_PATH | O_DIRECTORY)))
+        open_entry_note_purpose(view_entry(view, id), OPEN_FOR_READING);
+    view_note(view, id, call->kind == CALL_REMOVE ? OPEN_REMOVES_NOTHING : OPEN_MISSES);
 }
 
 /* A shell's wildcards try each entry in this way. */
