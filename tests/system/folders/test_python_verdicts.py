@@ -240,3 +240,19 @@ def test_a_result_below_a_new_temporary_directory_is_not_lost_silently(vm):
         print(outcome(ex.options(host="south").submit(sh, f"mkdir -p {top}; echo 1 >{top}/part")))
     """)
     assert "/part on south, where it stays" in done.out
+
+
+def test_a_second_run_writes_the_same_files_again(vm):
+    """The files of one call come back while others have only emptied theirs."""
+    vm.python("""
+        import pvm, time
+        def write(number):
+            with open(f"data/{number}.txt", "w") as file:
+                time.sleep(number % 2 * number / 2000)
+                file.write(str(number))
+        pvm.add_hosts("south slots=4")
+        for _ in range(3):
+            with pvm.Executor(8, copy_folder=True) as ex:
+                list(ex.options(host="south").map(write, range(40)))
+    """)
+    vm.sh("cat data/*.txt | wc -c; ls data | wc -l", "70\n41\n")

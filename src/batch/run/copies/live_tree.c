@@ -128,6 +128,7 @@ static bool admit_entry(void *context, const char *path, const struct stat *stat
         if (!known->is_listed && note->uses & USE_APPENDS) /* an earlier call has begun it */
             note->uses &= ~(unsigned)USE_REPLACES;
     }
+    note->has_end = true;
     note->end_bytes = (uint64_t)status->st_size;
     note->may_vanish = true;
     note->source = digest_is_known(note->start_digest) ? path_key(path + baseline->top.length) : 0;
@@ -189,6 +190,7 @@ void live_tree_send_again(struct live_tree *tree, uint64_t source, struct sender
                     path_from(tree->place->scratch.folder, annex_users_path(known->name), name),
                     (struct file_note){.role = FILE_NEW,
                                        .sent_mtime_ns = known->mtime_ns,
+                                       .has_end = true,
                                        .end_bytes = known->size_bytes,
                                        .may_vanish = true});
 }

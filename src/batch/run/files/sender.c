@@ -180,7 +180,7 @@ static ssize_t read_chunk(const struct upload *upload, char bytes[CHUNK_BYTES],
     if (fd < 0)
         return -1;
     const uint64_t at = upload->note.start_bytes + upload->offset;
-    const uint64_t left = upload->note.end_bytes ? upload->note.end_bytes - at : UINT64_MAX;
+    const uint64_t left = upload->note.has_end ? upload->note.end_bytes - at : UINT64_MAX;
     uint64_t wanted = CHUNK_BYTES;
     if (upload->is_sparse)
         *hole_bytes = filesystem_measure_hole(fd, at, &wanted);

@@ -282,7 +282,8 @@ struct file_note {
     /* For a file that is still being written: run/copies/live_tree.h. */
     uint64_t start_bytes; /* of its beginning, which is not sent */
     struct digest start_digest;
-    uint64_t end_bytes; /* the sender stops there; 0 = at the file's end */
+    bool has_end; /* the sender stops at |end_bytes|, even if the file has grown since */
+    uint64_t end_bytes;
 };
 
 struct result {
