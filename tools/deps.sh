@@ -94,7 +94,7 @@ cmd  bwrap          bubblewrap          check?               | a test of python=
 py   joblib         python3-joblib      ci? bench?
 py   dask           python3-dask        ci? field?
 py   pandas         python3-pandas      ci?
-py   matplotlib     python3-matplotlib  ci?
+py   matplotlib     python3-matplotlib  all?
 py   nbclient       python3-nbclient    ci?
 py   ipykernel      python3-ipykernel   ci? field?
 file /usr/lib/$python/test/test_abc.py  lib$python-testsuite ci?

@@ -175,6 +175,7 @@ def test_options_of_pandas_wait_for_the_end_of_its_import(vm):
     """) == "7 [0.33]\n"
 
 
+@pytest.mark.full
 def test_the_default_colormap_travels_with_its_colors(vm):
     pytest.importorskip("matplotlib", "3.6")
     assert vm.python("""
