@@ -13,6 +13,7 @@ import long_messages
 import many_hosts
 import mpi_counts
 import mpi_matching
+import recorder
 import recovery
 import same_binary
 import software
@@ -337,7 +338,7 @@ FLOORS = Topic("floors", "Floors", [
 TOPICS = (NETPIPE, MESSAGES, WAITING, NETWORK, COLLECTIVES, kernels.TIMES, kernels.PACKETS,
           kernels.CORES, *same_binary.TOPICS, same_binary.OVERLAP, interfaces.TOPIC,
           mpi_counts.TOPIC, mpi_matching.TOPIC, SPAWN, GROWTH, many_hosts.TOPIC, FAULTS,
-          recovery.TOPIC, POOLS, long_messages.TOPIC, folders.TOPIC, software.TOPIC, LOOPBACK, OLD,
-          FLOORS)
+          recovery.TOPIC, POOLS, long_messages.TOPIC, folders.TOPIC, software.TOPIC,
+          recorder.TOPIC, LOOPBACK, OLD, FLOORS)
 MEASURES = [measure for topic in TOPICS for measure in topic.measures]
 GOALS = [goal for topic in TOPICS for goal in topic.goals]

@@ -25,6 +25,7 @@ import network
 import pools
 import profiles
 import pvmtest
+import recorder
 import same_binary
 import software
 import sshbed
@@ -76,6 +77,8 @@ def expected():
             (measure.kind is not interfaces.play or
              not interfaces.absent(pvmtest.Build(), measure)) and
             (measure.kind is not software.play or not software.absent(pvmtest.Build())) and
+            (measure.kind is not recorder.play or
+             not recorder.absent(pvmtest.Build(), measure)) and
             (measure.kind is not mpi_counts.play or
              not mpi_counts.absent(pvmtest.Build(), measure)) and
             (measure.kind is not mpi_matching.play or not mpi_counts.lack(pvmtest.Build())) and
