@@ -68,7 +68,7 @@ def test_lost_packets_change_nothing(vm, net, hosts):
 def test_a_killed_host_fails_the_run(vm, hosts, victim):
     prepare(vm, hosts)
     run = vm.begin(f"mkdir shared && cd shared && pvm mpirun --share-folder --host {LAYOUTS[0]} "
-                   "../drawn 7 1000000")
+                   "../drawn 7 1000000", bufsize=0)  # vm.end() would miss what a buffer holds
     lines = [run.stdout.readline().decode().rstrip("\n") for _ in range(100)]
     vm.sh(f"pvm spawn -{victim} /bin/sh -c 'kill -9 $PPID' || true")
     done = vm.end(run, status=None, err=victim)
