@@ -188,7 +188,7 @@ cmd  ffmpeg         ffmpeg              field?
 cmd  dot            graphviz            field?
 cmd  gnuplot        gnuplot-nox         field?
 cmd  gs             ghostscript         field?
-cmd  Rscript        r-base-core         field?
+cmd  Rscript        r-base-core         ci? field?
 cmd  octave-cli     octave              field?
 cmd  pdflatex       texlive-latex-base  field?
 cmd  gmx            gromacs             field?
