@@ -193,6 +193,15 @@ def test_r_appends_unless_it_checks_for_a_header(corner):
               "echo $?; cat r h", "255\n" + "x\n" * 4 + "header\n", err="and then wrote h")
 
 
+def test_r_appends_binary_numbers(corner):
+    if not shutil.which("Rscript"):
+        pytest.skip("it needs R")
+    corner.write("s.R", """
+        f <- file("r", "ab"); writeBin(as.numeric(commandArgs(TRUE)), f); close(f)""")
+    corner.sh("pvm run -kj1 --only-hosts -S north Rscript --default-packages=base s.R ::: 1 2 && "
+              "wc -c <r", "16\n")
+
+
 def test_r_overwrites_unless_it_checks_for_the_file(corner):
     if not shutil.which("Rscript"):
         pytest.skip("it needs R")

@@ -53,8 +53,8 @@ static void forget_look(struct open_entry *entry)
 
 static bool is_mode_of_connections(const char *mode)
 {
-    return strcmp(mode, "a") == 0 || strcmp(mode, "at") == 0 || strcmp(mode, "wt") == 0 ||
-           strcmp(mode, "wb") == 0;
+    return strcmp(mode, "a") == 0 || strcmp(mode, "at") == 0 || strcmp(mode, "ab") == 0 ||
+           strcmp(mode, "wt") == 0 || strcmp(mode, "wb") == 0;
 }
 
 void r_note_fopen(const void *caller, uint32_t id, const char *mode)
