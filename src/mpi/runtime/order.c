@@ -50,8 +50,8 @@ static COLD void send_clock(struct order_lane *lane, int process)
         return;
     for (uint32_t site = 0; site < record->site_count; site++)
         lane->clock[site] = record->clock[site];
-    port_send_marked(process, lane->channel, lane->tag, 0, lane->clock,
-                     record->site_count * sizeof(*lane->clock));
+    port_send_ahead(process, lane->channel, lane->tag, lane->clock,
+                    record->site_count * sizeof(*lane->clock));
 }
 
 COLD void order_send(int process)

@@ -92,6 +92,15 @@ void port_send_marked(int process, enum port_channel channel, int tag, uint32_t 
         fail(status);
 }
 
+void port_send_ahead(int process, enum port_channel channel, int tag, const void *bytes,
+                     size_t length)
+{
+    const int status = PACKET_CALL(send)(receiver_of(process), (int)channel | PVMI_PACKET_FOLLOWED,
+                                         tag, 0, bytes, length);
+    if (status < 0)
+        fail(status);
+}
+
 void port_send(int process, enum port_channel channel, const void *head, size_t head_bytes,
                const void *body, size_t body_bytes)
 {

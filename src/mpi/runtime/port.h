@@ -39,7 +39,10 @@ bool port_has_several_peers(void);
  * itself, unless it runs without a daemon. */
 void port_send_marked(int process, enum port_channel channel, int tag, uint32_t mark,
                       const void *bytes, size_t length);
-/* The same for a packet that consists of |head| and |body|. */
+/* The same, if the caller sends |process| another packet at once; |bytes| must stay until then. */
+void port_send_ahead(int process, enum port_channel channel, int tag, const void *bytes,
+                     size_t length);
+/* As port_send_marked(), for a packet that consists of |head| and |body|. */
 void port_send(int process, enum port_channel channel, const void *head, size_t head_bytes,
                const void *body, size_t body_bytes);
 /* Counts for `pvm web` the |bytes| that have reached |process| without a packet. */

@@ -74,3 +74,44 @@ def test_errors_reach_the_ranks_that_they_concern(vm, run):
     assert not (vm.folder / "bad").exists()
     done = run("fatal", "--oversubscribe", status=41, err="/dev/full: No space left on device")
     assert "rank 3" in done.err and "MPI_File_write" in done.err
+
+
+def test_the_use_of_a_file_adds_no_tcp_packet_to_the_next_message(vm, hosts):
+    if not (vm.build.lib / "libpvm3seal.so").exists():
+        pytest.skip("built without direct routes")
+    hosts.make("north")
+    vm.write("segments.c", """
+        #include <linux/tcp.h>
+        #include <mpi.h>
+        #include <netinet/in.h>
+        #include <stdio.h>
+        static unsigned segments(void)
+        {
+            unsigned sum = 0;
+            for (int fd = 0; fd < 1024; fd++) {
+                struct tcp_info info = {0};
+                getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+                sum += info.tcpi_data_segs_out - info.tcpi_total_retrans;
+            }
+            return sum;
+        }
+        int main(int argc, char **argv)
+        {
+            int rank, step = 0, has_route = 0;
+            MPI_Init(&argc, &argv);
+            MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+            while (!has_route)
+                MPI_Allreduce(&(int){segments() > 20}, &has_route, 1, MPI_INT, MPI_LAND,
+                              MPI_COMM_WORLD);
+            const unsigned before = segments();
+            for (; step < 200; step++) {
+                fclose(fopen(rank ? "one" : "zero", "a"));
+                MPI_Barrier(MPI_COMM_WORLD);
+            }
+            printf("%u\\n", segments() - before);
+            return MPI_Finalize();
+        }
+    """)
+    counts = vm.sh(f"{library_of(vm.build)}/bin/mpicc segments.c -o segments && "
+                   "pvm mpirun --host localhost,north -n 2 ./segments").out.split()
+    assert len(counts) == 2 and max(map(int, counts)) < 300, counts

@@ -20,7 +20,12 @@ enum { POLLS_PER_PUMP = 64 }; /* a full poll also drops idle pairs from the read
 
 static bool is_helper_interrupted;
 
-static int send_packet(struct pvmi_packet_receiver to, int context, int tag, uint32_t mark,
+static int context_of(int channel)
+{
+    return PACKET_CONTEXT_FIRST + (channel & ~(PVMI_PACKET_OR_NEXT | PVMI_PACKET_FOLLOWED));
+}
+
+static int send_packet(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
                        const void *bytes, size_t length)
 {
     const int tid = to.tid;
@@ -33,19 +38,22 @@ static int send_packet(struct pvmi_packet_receiver to, int context, int tag, uin
     struct client_thread *thread = client->thread;
     const int former_context = thread->context;
     const bool skipped_fences = thread->skips_fences;
-    thread->context = context;
+    const bool is_followed = channel & PVMI_PACKET_FOLLOWED;
+    thread->context = context_of(channel);
     thread->skips_fences = true;
+    routes.is_followed = is_followed;
     const int status = client_psend_marked(client, tid, tag, bytes, length, mark);
+    routes.is_followed = false;
     thread->context = former_context;
     thread->skips_fences = skipped_fences;
-    return status < 0 ? status : task_flush();
+    return status < 0 || is_followed ? status : task_flush();
 }
 
 FLATTEN int pvmi_packet_send(struct pvmi_packet_receiver to, int channel, int tag, uint32_t mark,
                              const void *bytes, size_t length)
 {
     lock_enter();
-    return api_unlock(send_packet(to, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length));
+    return api_unlock(send_packet(to, channel, tag, mark, bytes, length));
 }
 
 void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes)
@@ -57,11 +65,6 @@ void pvmi_packet_count(struct pvmi_packet_receiver to, size_t bytes)
         sent->bytes_to_ranks[to.counter] += bytes;
     }
     lock_leave();
-}
-
-static int context_of(int channel)
-{
-    return PACKET_CONTEXT_FIRST + (channel & ~PVMI_PACKET_OR_NEXT);
 }
 
 /* Of two channels the older packet goes first, so that neither can starve the other. */
@@ -297,7 +300,7 @@ int pvmi_packet_send_recorded(struct pvmi_packet_receiver to, int channel, int t
 {
     const int64_t time_us = trace_now_us();
     lock_enter();
-    const int status = send_packet(to, PACKET_CONTEXT_FIRST + channel, tag, mark, bytes, length);
+    const int status = send_packet(to, channel, tag, mark, bytes, length);
     if (status >= 0)
         record_packet(0, to.tid, client_sent_sequence(task_client(), to.tid), time_us);
     return api_unlock(status);

@@ -63,6 +63,7 @@ extern struct routes {
     unsigned open;         /* bits of the rows that can have input */
     unsigned busy;         /* bits of the rows that need flush() */
     unsigned unsent;       /* number of peers and jobs that need drain() */
+    bool is_followed;      /* the message being sent may wait for the next: libpvm/packet.h */
     /* The pvm_precv() that is polling now and accepts a body straight into its buffer, or NULL. */
     const struct want *posted;
     /* For the budget of a spin. Only shared memory reports them. */

@@ -106,7 +106,9 @@ int stream_send(struct client_route *base, const struct msg_desc *desc)
     send_clock(route);
     if (direct_out_put(&route->out, desc) < 0)
         return PvmNoMem;
-    if (desc->tag == TAG_CONTROL_FENCE) { /* it shares the packet of the message that follows */
+    /* These share the packet of the message that follows. */
+    if (desc->tag == TAG_CONTROL_FENCE ||
+        (routes.is_followed && desc->length <= DIRECT_SHORT_BYTES)) {
         direct_count_unsent(route, true);
         return 1;
     }
