@@ -14,7 +14,7 @@ enum { PVMI_PACKET_SHORT_BYTES = 552 };
 /* Added to the channel of a receive, which then also takes the packets of the next channel. */
 enum { PVMI_PACKET_OR_NEXT = 0x100 };
 /* Added to the channel of a send if the caller sends that task another packet at once. Both then
- * leave together, and the bytes must stay until that. */
+ * leave together, so the first one's bytes must not change in between. */
 enum { PVMI_PACKET_FOLLOWED = 0x200 };
 
 struct pvmi_packet {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Passes the clock of base/open_record.h on to other computers, so that the launcher can tell
- * whether a file was read before or after another host changed it. The clock travels in a packet of
- * its own, together with the program's next one, and only if it has moved. The ranks of one
- * computer share it in memory. */
+ * whether a file was read before or after another host changed it. If the clock has moved, it goes
+ * ahead of the program's next packet, in the same TCP segment. The ranks of one computer share it
+ * in memory. */
 #ifndef RUNTIME_ORDER_H
 #define RUNTIME_ORDER_H
 
