@@ -281,6 +281,8 @@ void slot_init(struct slot *slot, struct workplace *place, struct outbox *outbox
     *slot = (struct slot){.place = place,
                           .outbox = outbox,
                           .watch.watch = slot->watch.watch,
+                          .watch.directory = slot->watch.directory,
+                          .watch.real = slot->watch.real,
                           .pipes = {{-1, -1}, {-1, -1}},
                           .stdin_pipe = STDIN_PIPE_CLOSED};
     sender_init(&slot->changes);
