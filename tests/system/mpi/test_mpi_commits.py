@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """MPI programs that list their state and commit."""
 import re
+import shutil
 
 import pytest
 
@@ -56,6 +57,21 @@ def test_without_restart_the_same_command_resumes(user, hosts):
     assert "replaced" not in done.err
     assert re.fullmatch("from step [1-5]\n", user.sh(line).out)
     assert take_results(user) == expected
+
+
+def test_a_checkpoint_resumes_after_an_upgrade_of_the_mpi_library(user):
+    upgraded = user.tmp / "upgraded"
+    for part in user.build.bin, user.build.lib:
+        shutil.copytree(part, upgraded / part.name, ignore=shutil.ignore_patterns("*.a"))
+    user.sh(f"{upgraded}/bin/pvm mpicc steps.c -o steps")
+    line = f"exec {upgraded}/bin/pvm mpirun --checkpoint saved -n 2 ./steps hang"
+    for start in b"from step 0\n", b"from step 5\n":
+        run = user.begin(line)
+        assert [run.stdout.readline() for _ in range(2)] == [start, b"waiting\n"]
+        run.terminate()
+        user.end(run, status=None, err="resumes from commit")
+        with open(upgraded / "lib/pvm3/mpi/libmpi.so.40", "ab") as library:
+            library.write(b"changed")
 
 
 @full

@@ -8,6 +8,7 @@
 #include "base/environment.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/ranks.h"
 #include "console/common/console.h"
 #include "console/common/inquire.h"
 #include "console/common/out.h"
@@ -63,6 +64,16 @@ static char *find_variable(struct arena *arena, const struct checkpoint_request 
     return arena_format(arena, "%s%s", prefix, value ? value : "");
 }
 
+/* A checkpoint must outlast an upgrade of PVM. */
+static void leave_out_mpi(struct program *program)
+{
+    size_t count = 1;
+    for (size_t i = 1; i < program->count; i++)
+        if (!strstr(program->files[i].source, "/" RANKS_LIBRARIES "/"))
+            program->files[count++] = program->files[i];
+    program->count = count;
+}
+
 /* Returns the program_id() of the command's program or script, or 0 if there is no description. The
  * system's programs have none, or the job could not go on from another host. */
 static uint64_t identify_program(const struct checkpoint_request *request, struct strbuf *build)
@@ -86,9 +97,11 @@ static uint64_t identify_program(const struct checkpoint_request *request, struc
                               pvmi_program(&answer, file, 0, variables, &caller) == 0 &&
                               program_read(&program, answer.description, answer.length);
     arena_fini(&arena);
-    if (is_described)
-        text_add(build, answer.description, answer.length);
-    return is_described ? program_id(&program) : 0;
+    if (!is_described)
+        return 0;
+    text_add(build, answer.description, answer.length);
+    leave_out_mpi(&program);
+    return program_id(&program);
 }
 
 /* PVM 4.0.0 has stored the hash of the program's file in place of its id. */
