@@ -16,8 +16,8 @@
  *
  * The order is that of a vector clock with one counter for each site. Only a use in the working
  * directory advances it, and the MPI library passes it on with the program's messages
- * (runtime/order.h). With sites, each read() and write() there is a use too, and open files are
- * counted. A job's record has no sites, and tells only of the first of these calls.
+ * (runtime/order.h). With sites, each read() and write() of a regular file there is a use too, and
+ * open files are counted. A job's record has no sites, and tells only of the first of these calls.
  *
  * There is no lock, so a process may be stopped or killed anywhere, and the record may be read
  * while programs run.

@@ -76,42 +76,55 @@ def test_errors_reach_the_ranks_that_they_concern(vm, run):
     assert "rank 3" in done.err and "MPI_File_write" in done.err
 
 
-def test_the_use_of_a_file_adds_no_tcp_packet_to_the_next_message(vm, hosts):
+# Each rank prints the TCP segments and bytes of 200 barriers, with a use of the files before each.
+TRAFFIC = """
+    #include <fcntl.h>
+    #include <linux/tcp.h>
+    #include <mpi.h>
+    #include <netinet/in.h>
+    #include <stdio.h>
+    #include <unistd.h>
+    static unsigned segments, bytes;
+    static void count(void)
+    {
+        segments = bytes = 0;
+        for (int fd = 0; fd < 1024; fd++) {
+            struct tcp_info info = {0};
+            getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
+            segments += info.tcpi_data_segs_out - info.tcpi_total_retrans;
+            bytes += info.tcpi_bytes_sent - info.tcpi_bytes_retrans;
+        }
+    }
+    int main(int argc, char **argv)
+    {
+        int rank, step = 0, has_route = 0;
+        MPI_Init(&argc, &argv);
+        MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+        const int fd = open(argv[1 + rank], O_RDWR | O_CREAT, 0600);
+        for (; !has_route; count())
+            MPI_Allreduce(&(int){segments > 20}, &has_route, 1, MPI_INT, MPI_LAND, MPI_COMM_WORLD);
+        const unsigned first_segments = segments, first_bytes = bytes;
+        for (; step < 200 && write(fd, "x", 1) == 1; step++)
+            MPI_Barrier(MPI_COMM_WORLD);
+        count();
+        printf("%u %u\\n", segments - first_segments, bytes - first_bytes);
+        return MPI_Finalize() + (step < 200);
+    }
+"""
+
+
+def test_files_add_no_tcp_packet_to_the_next_message_and_pipes_no_bytes(vm, hosts):
+    def traffic(files):
+        words = vm.sh(f"pvm mpirun --host localhost,north -n 2 ./traffic {files}").out.split()
+        return max(map(int, words[::2])), max(map(int, words[1::2]))
+
     if not (vm.build.lib / "libpvm3seal.so").exists():
         pytest.skip("built without direct routes")
     hosts.make("north")
-    vm.write("segments.c", """
-        #include <linux/tcp.h>
-        #include <mpi.h>
-        #include <netinet/in.h>
-        #include <stdio.h>
-        static unsigned segments(void)
-        {
-            unsigned sum = 0;
-            for (int fd = 0; fd < 1024; fd++) {
-                struct tcp_info info = {0};
-                getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)});
-                sum += info.tcpi_data_segs_out - info.tcpi_total_retrans;
-            }
-            return sum;
-        }
-        int main(int argc, char **argv)
-        {
-            int rank, step = 0, has_route = 0;
-            MPI_Init(&argc, &argv);
-            MPI_Comm_rank(MPI_COMM_WORLD, &rank);
-            while (!has_route)
-                MPI_Allreduce(&(int){segments() > 20}, &has_route, 1, MPI_INT, MPI_LAND,
-                              MPI_COMM_WORLD);
-            const unsigned before = segments();
-            for (; step < 200; step++) {
-                fclose(fopen(rank ? "one" : "zero", "a"));
-                MPI_Barrier(MPI_COMM_WORLD);
-            }
-            printf("%u\\n", segments() - before);
-            return MPI_Finalize();
-        }
-    """)
-    counts = vm.sh(f"{library_of(vm.build)}/bin/mpicc segments.c -o segments && "
-                   "pvm mpirun --host localhost,north -n 2 ./segments").out.split()
-    assert len(counts) == 2 and max(map(int, counts)) < 300, counts
+    vm.write("traffic.c", TRAFFIC)
+    vm.sh(f"{library_of(vm.build)}/bin/mpicc traffic.c -o traffic")
+    _, plain_bytes = traffic("/dev/null /dev/null")
+    segments, file_bytes = traffic("zero one")
+    assert segments < 300 and file_bytes > 1.2 * plain_bytes
+    vm.sh("mkfifo pipe")
+    assert traffic("pipe /dev/null")[1] < 1.2 * plain_bytes

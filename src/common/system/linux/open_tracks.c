@@ -57,6 +57,13 @@ static bool is_ordered(const struct view *view, uint32_t id)
     return view->record->site_count > 0 && *view_name(view, id) != '/';
 }
 
+/* A pipe keeps no contents, so it counts as in use while it is open. Following each transfer would
+ * move the clock, which then travels with MPI's messages. */
+static bool is_pipe(const struct view *view, uint32_t id)
+{
+    return view_entry(view, id)->flags & OPEN_WAS_SPECIAL;
+}
+
 static void count_hold(struct view *view, uint32_t track, bool holds)
 {
     if (track & HOLDS_TO_READ)
@@ -104,6 +111,8 @@ void tracks_opened(struct view *view, int fd, uint32_t id, int flags)
     if (id && (flags & O_ACCMODE) == O_RDWR && !library_owns_memory())
         notes_event(view, id, OPEN_READS);
     set_track(view, fd, id ? make_track(view, id, flags) : 0);
+    if (id && is_ordered(view, id) && is_pipe(view, id))
+        tracks_streamed(view, fd, (flags & O_ACCMODE) != O_WRONLY, (flags & O_ACCMODE) != O_RDONLY);
 }
 
 /* With sites, the order of the uses decides, and not their kind. But the server of a shared
@@ -248,7 +257,7 @@ static void note_transfer(struct view *view, int fd, uint32_t follows, enum open
 {
     const uint32_t id = id_of(track_of(fd));
     view_note(view, id, event);
-    if (id && !is_ordered(view, id) && library_owns_memory())
+    if (id && (!is_ordered(view, id) || is_pipe(view, id)) && library_owns_memory())
         tracks[fd] &= ~follows;
 }
 
