@@ -55,33 +55,20 @@ bool machine_has_entry(const char *box)
     return pvm_getmboxinfo((char *)box, &count, NULL) == 0 && count > 0;
 }
 
-/* Returns 1 if |host| has |path| with this |mark|, 0 if it has not, and -1 without an answer. A
- * relative path begins in the host's home. */
-static int find_marked(int host, const char *path, const char *mark)
+/* Returns the mark that |path| has on |host| until the next question, or "" if it is missing or the
+ * host does not answer. A relative path begins in the host's home. */
+static const char *ask_mark(int host, const char *path)
 {
-    char topic[PATH_BYTES], *report;
-    path_format(topic, "folder %s" FOLDER_SEPARATOR "%s" FOLDER_SEPARATOR, path, mark);
-    if (pvm_inquire(topic, host, 0, &report) < 0)
-        return -1;
-    return *report ? 0 : 1;
+    char topic[PATH_BYTES], *mark;
+    return pvm_inquire(path_format(topic, "folder %s", path), host, 0, &mark) < 0 ? "" : mark;
 }
 
-/* A host with wd= reports no missing path, but it cannot give such a path two marks. */
-static bool has_marked(int host, const char *path, const char *mark)
-{
-    return find_marked(host, path, mark) == 1 && find_marked(host, path, FOLDER_MARK_APART) == 0;
-}
-
-/* Only a folder on a file server matches any device and boot. The daemon does not tell on which
- * file system a proof lies, so one in the home is of no use. */
-static bool is_proved(int host, const char *folder, const char *name, const char *mark)
+/* The daemon does not tell on which file system a proof lies, so one in the home is of no use. */
+static bool is_proved(int host, const char *folder, const char *name)
 {
     char proof[FOLDER_PROOF_BYTES], path[PATH_BYTES];
-    if (!folder_mark_needs_proof(mark) &&
-        find_marked(host, name, path_format(path, "%.*s:-", (int)strcspn(mark, ":"), mark)) == 0)
-        return true;
     const bool is_found = folder_proof_make(folder, proof) && *proof != '/' &&
-                          has_marked(host, path_format(path, "%s/%s", name, proof), "");
+                          *ask_mark(host, path_format(path, "%s/%s", name, proof));
     folder_proof_remove(folder, proof);
     return is_found;
 }
@@ -99,9 +86,14 @@ static enum sharing ask_host(int host, const char *folder, const struct strbuf *
     if (!*mark || !pvm_inquire)
         return APART;
     const int auto_error = pvm_setopt(PvmAutoErr, 0);
-    WORDS_EACH(name, names)
-        if (sharing == APART && has_marked(host, name, mark))
-            sharing = is_proved(host, folder, name, mark) ? SHARED : LOOKS_ALIKE;
+    WORDS_EACH(name, names) {
+        const char *theirs = ask_mark(host, name);
+        if (!*theirs || folder_marks_differ(mark, theirs))
+            continue;
+        const bool needs_proof = folder_mark_needs_proof(mark) || folder_mark_needs_proof(theirs);
+        sharing = !needs_proof || is_proved(host, folder, name) ? SHARED : LOOKS_ALIKE;
+        break;
+    }
     pvm_setopt(PvmAutoErr, auto_error);
     return sharing;
 }

@@ -290,18 +290,11 @@ static void look_at_log(struct daemon *daemon, const struct effect *effect)
 
 /* ---- a host's own folder ---- */
 
-/* |text| holds the caller's mark at first, and stays empty if the folder has it. |count| is 1 if
- * the host has a directory for its tasks, and so misses none. */
-static void compare_folder(struct path_errand *errand)
+static void read_mark(struct path_errand *errand)
 {
-    char own[FOLDER_MARK_BYTES];
-    folder_mark(errand->path, own);
-    const bool is_apart = folder_marks_differ(own, strbuf_text(&errand->text));
-    strbuf_fini(&errand->text);
-    if (!*own && !errand->count)
-        strbuf_addf(&errand->text, "missing");
-    else if (is_apart)
-        strbuf_addf(&errand->text, "apart");
+    char mark[FOLDER_MARK_BYTES];
+    folder_mark(errand->path, mark);
+    strbuf_addf(&errand->text, "%s", mark);
 }
 
 static void report_errand(struct path_errand *errand)
@@ -309,20 +302,12 @@ static void report_errand(struct path_errand *errand)
     report_lines(errand->daemon, errand->ticket, &errand->text);
 }
 
-/* The topic goes on with the folder and the mark, each ended by FOLDER_SEPARATOR. */
+/* The topic goes on with a path, and the answer is its mark. */
 static void look_at_folder(struct daemon *daemon, const struct effect *effect)
 {
-    char path[PATH_MAX];
-    const char *folder = effect->text + strlen("folder ");
-    const size_t length = strcspn(folder, FOLDER_SEPARATOR);
-    const char *mark = folder[length] ? folder + length + 1 : "";
-    struct path_errand errand = {.work = compare_folder,
-                                 .finish = report_errand,
-                                 .ticket = effect->ticket,
-                                 .count = daemon->tasks.has_directory};
-    str_format(path, sizeof(path), "%.*s", (int)length, folder);
-    strbuf_add(&errand.text, mark, strcspn(mark, FOLDER_SEPARATOR));
-    submit_errand(daemon, &errand, path);
+    struct path_errand errand = {
+        .work = read_mark, .finish = report_errand, .ticket = effect->ticket};
+    submit_errand(daemon, &errand, effect->text + strlen("folder "));
 }
 
 /* ---- the processes of an earlier job ---- */
