@@ -587,7 +587,6 @@ static enum child_result starting_find(struct starting *starting)
     return CHILD_NO_FILE;
 }
 
-/* The part of a start that may block. */
 static void starting_adapt_libraries(struct starting *starting)
 {
     char *const *old = starting->plan.environment;
@@ -602,6 +601,7 @@ static void starting_adapt_libraries(struct starting *starting)
     mem_free((void *)old);
 }
 
+/* The part of a start that may block. */
 static void starting_work(struct errand *errand)
 {
     struct starting *starting = CONTAINER_OF(errand, struct starting, errand);
