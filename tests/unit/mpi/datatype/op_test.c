@@ -87,10 +87,25 @@ static void refusals(void)
     OK(!op_accepts(OP(REPLACE), TYPE(INT)), "MPI_REPLACE is no reduction");
 }
 
+static bool sums_a_long_array(size_t start)
+{
+    enum { LENGTH = 2000, SLACK = 32 };
+    alignas(64) int in[LENGTH], sums[LENGTH + SLACK] = {};
+    bool is_right = true;
+    for (int i = 0; i < LENGTH; i++)
+        in[i] = i + 1;
+    op_apply(OP(SUM), in, sums + start, LENGTH, TYPE(INT));
+    for (size_t i = 0; i < LENGTH + SLACK; i++)
+        is_right &= sums[i] == (i >= start && i < start + LENGTH ? in[i - start] : 0);
+    return is_right;
+}
+
 static void wide_vectors(void)
 {
     op_use_wide_vectors(target_has_avx2());
     numbers();
+    OK(sums_a_long_array(0) && sums_a_long_array(1) && sums_a_long_array(15),
+       "a long array may begin anywhere in a cache line");
     op_use_wide_vectors(false);
 }
 
