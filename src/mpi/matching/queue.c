@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The index maps each pattern to a bucket of entries, oldest first. A search that walks too far
- * builds it, and it is dropped when the queue is empty or memory is short. */
+ * builds the part that it needs, and all is dropped when the queue is empty or memory is short. */
 #include "matching/queue.h"
 
 #include "base/hints.h"
@@ -22,42 +22,57 @@ static struct list *bucket_of(const struct match_queue *queue, const struct enve
     return map_get2(&queue->index, key_of(envelope, pattern), (uint64_t)envelope->context);
 }
 
-static int buckets_per_entry(const struct match_queue *queue)
+/* A receive is indexed as it is, and a message under each pattern that receives have asked for. */
+static int pattern_for(const struct match_queue *queue, const struct envelope *search)
 {
-    return queue->has_receives ? 1 : MATCH_PATTERNS;
+    if (queue->has_receives)
+        return 0;
+    return (search->process == MATCH_ANY ? 1 : 0) | (search->tag == MATCH_ANY ? 2 : 0);
+}
+
+static bool is_indexed(const struct match_queue *queue, int pattern)
+{
+    return queue->patterns & 1U << pattern;
 }
 
 static void drop_index(struct match_queue *queue)
 {
     map_free_values(&queue->index);
     map_init(&queue->index);
-    queue->is_indexed = false;
+    queue->patterns = 0;
+}
+
+static void add_to_bucket(struct match_queue *queue, struct match_entry *entry, int pattern)
+{
+    const struct envelope *envelope = &entry->envelope;
+    struct list *bucket = bucket_of(queue, envelope, pattern);
+    if (!bucket) {
+        bucket = mem_alloc(sizeof(*bucket));
+        if (!bucket || map_put2(&queue->index, key_of(envelope, pattern),
+                                (uint64_t)envelope->context, bucket) < 0) {
+            mem_free(bucket);
+            drop_index(queue);
+            return;
+        }
+        list_init(bucket);
+    }
+    entry->sequence = queue->sequence++;
+    list_push_back(bucket, &entry->buckets[pattern]);
 }
 
 static NOINLINE void index_entry(struct match_queue *queue, struct match_entry *entry)
 {
-    const struct envelope *envelope = &entry->envelope;
-    entry->sequence = queue->sequence++;
-    for (int pattern = 0; pattern < buckets_per_entry(queue); pattern++) {
-        struct list *bucket = bucket_of(queue, envelope, pattern);
-        if (!bucket) {
-            bucket = mem_alloc(sizeof(*bucket));
-            if (!bucket || map_put2(&queue->index, key_of(envelope, pattern),
-                                    (uint64_t)envelope->context, bucket) < 0) {
-                mem_free(bucket);
-                drop_index(queue);
-                return;
-            }
-            list_init(bucket);
-        }
-        list_push_back(bucket, &entry->buckets[pattern]);
-    }
+    for (int pattern = 0; pattern < MATCH_PATTERNS; pattern++)
+        if (is_indexed(queue, pattern))
+            add_to_bucket(queue, entry, pattern);
 }
 
 static NOINLINE void unindex_entry(struct match_queue *queue, struct match_entry *entry)
 {
     const struct envelope *envelope = &entry->envelope;
-    for (int pattern = 0; pattern < buckets_per_entry(queue); pattern++) {
+    for (int pattern = 0; pattern < MATCH_PATTERNS; pattern++) {
+        if (!is_indexed(queue, pattern))
+            continue;
         struct list *node = &entry->buckets[pattern];
         const bool is_last = node->next == node->prev;
         list_remove(node);
@@ -70,14 +85,14 @@ static NOINLINE void unindex_entry(struct match_queue *queue, struct match_entry
 }
 
 /* Returns false without memory. */
-static NOINLINE bool build_index(struct match_queue *queue)
+static NOINLINE bool build_index(struct match_queue *queue, int pattern)
 {
-    queue->is_indexed = true;
+    queue->patterns |= 1U << pattern;
     LIST_EACH_ENTRY(struct match_entry, entry, &queue->entries, link) {
-        if (queue->is_indexed)
-            index_entry(queue, entry);
+        if (queue->patterns)
+            add_to_bucket(queue, entry, pattern);
     }
-    return queue->is_indexed;
+    return queue->patterns != 0;
 }
 
 static struct match_entry *find_indexed_receive(const struct match_queue *queue,
@@ -98,8 +113,7 @@ static struct match_entry *find_indexed_receive(const struct match_queue *queue,
 static struct match_entry *find_indexed_message(const struct match_queue *queue,
                                                 const struct envelope *receive)
 {
-    const int pattern = (receive->process == MATCH_ANY ? 1 : 0) |
-                        (receive->tag == MATCH_ANY ? 2 : 0);
+    const int pattern = pattern_for(queue, receive);
     const struct list *bucket = bucket_of(queue, receive, 0);
     return bucket ? CONTAINER_OF(bucket->next - pattern, struct match_entry, buckets) : NULL;
 }
@@ -121,19 +135,19 @@ static bool is_match(const struct envelope *a, const struct envelope *b)
 void match_add(struct match_queue *queue, struct match_entry *entry)
 {
     list_push_back(&queue->entries, &entry->link);
-    if (queue->is_indexed)
+    if (queue->patterns)
         index_entry(queue, entry);
 }
 
 struct match_entry *match_find(struct match_queue *queue, const struct envelope *envelope)
 {
-    if (queue->is_indexed)
+    if (queue->patterns && is_indexed(queue, pattern_for(queue, envelope)))
         return find_indexed(queue, envelope);
     size_t steps = 0;
     LIST_EACH_ENTRY(struct match_entry, entry, &queue->entries, link) {
         if (is_match(&entry->envelope, envelope))
             return entry;
-        if (++steps == WALK_MAX && build_index(queue))
+        if (++steps == WALK_MAX && build_index(queue, pattern_for(queue, envelope)))
             return find_indexed(queue, envelope);
     }
     return NULL;
@@ -142,6 +156,6 @@ struct match_entry *match_find(struct match_queue *queue, const struct envelope 
 void match_remove(struct match_queue *queue, struct match_entry *entry)
 {
     list_remove(&entry->link);
-    if (queue->is_indexed)
+    if (queue->patterns)
         unindex_entry(queue, entry);
 }

@@ -22,7 +22,7 @@ struct envelope {
 struct match_entry {
     struct list link;
     struct envelope envelope;
-    /* For the index. A message is in the bucket of each pattern that matches it. */
+    /* For the index. A message is in one bucket for each indexed pattern. */
     uint64_t sequence;
     struct list buckets[MATCH_PATTERNS];
 };
@@ -30,7 +30,7 @@ struct match_entry {
 struct match_queue {
     struct list entries;
     bool has_receives; /* else messages */
-    bool is_indexed;
+    unsigned patterns; /* a bit for each one that is indexed */
     uint64_t sequence;
     struct map index;
 };

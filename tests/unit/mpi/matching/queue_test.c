@@ -57,7 +57,7 @@ static void compare(bool has_receives, bool lacks_memory)
         const struct envelope other = draw_envelope(!has_receives);
         struct match_entry *found = match_find(&queue, &other);
         wrong += found != find_plainly(has_receives, count, &other);
-        indexed += queue.is_indexed;
+        indexed += queue.patterns != 0 ? 1 : 0;
         if (found) {
             match_remove(&queue, found);
             is_queued[found - entries] = false;
@@ -65,7 +65,7 @@ static void compare(bool has_receives, bool lacks_memory)
     }
     mem_fail_at(0, 0);
     EQUAL(wrong, 0, "each search finds the oldest match");
-    OK(indexed > 0 && !queue.is_indexed && queue.index.count == 0, "the index comes and goes");
+    OK(indexed > 0 && queue.patterns == 0 && queue.index.count == 0, "the index comes and goes");
 }
 
 static void drawn(void)
@@ -88,7 +88,7 @@ static void long_queues_are_not_walked(void)
         }
         for (int tag = MANY - 1; tag >= 0; tag--) {
             right += match_find(&queue, &entries[tag].envelope) == &entries[tag] &&
-                     queue.is_indexed;
+                     queue.patterns == 1;
             match_remove(&queue, &entries[tag]);
         }
         EQUAL(right, MANY, "the index serves 10,000 searches in reverse");
