@@ -139,7 +139,7 @@ static inline void msg_copy(void *to, const void *from, size_t length)
         memcpy(to, from, 8);
     else if (length == 4)
         memcpy(to, from, 4);
-    else
+    else if (length > 0) /* an empty buffer may be null */
         bulk_copy(to, from, length);
 }
 
