@@ -9,12 +9,16 @@
 #include "runtime/world.h"
 #include "wire/sent.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <string.h>
 
 struct process *_Atomic processes;
 
 static int count, capacity;
+/* All tables so far, lest a leak checker report the outgrown ones in the user's program. */
+static struct process *volatile tables[sizeof(capacity) * CHAR_BIT];
+static int table_count;
 /* The values are numbers plus 1. */
 static struct map own_by_tid, others_by_tid, lowest_by_computer;
 static pthread_mutex_t others_lock = PTHREAD_MUTEX_INITIALIZER;
@@ -38,6 +42,7 @@ static int append(const struct process_name *name)
         struct process *larger = world_calloc((size_t)capacity, sizeof(*larger));
         if (count > 0)
             memcpy(larger, processes, (size_t)count * sizeof(*larger));
+        tables[table_count++] = larger;
         processes = larger;
     }
     if (get_number(&lowest_by_computer, name->computer) == PROCESS_UNKNOWN)
