@@ -72,6 +72,7 @@ if platform == 'linux'
     '../common/system/linux/rank_hook.c', '../common/base/elf.c',
     gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir, kwargs: hook_options)
   # Every process of a job loads this one, so it has few segments. musl has no outline atomics.
+  inline_atomics = host_machine.cpu_family() == 'aarch64' ? ['-mno-outline-atomics'] : []
   open_map = meson.project_source_root() / 'src/common/system/linux/open_library.map'
   open_hook = shared_module('pvm-opens', open_sources, '../common/base/open_record.c',
     '../common/system/linux/open_hook.c', '../common/system/linux/open_hook_descriptors.c',
@@ -81,7 +82,7 @@ if platform == 'linux'
     link_depends: open_map,
     gnu_symbol_visibility: 'hidden', install: true, install_dir: mpi_dir,
     kwargs: hook_options + {
-      'c_args': hook_options['c_args'] + cc.get_supported_arguments('-mno-outline-atomics'),
+      'c_args': hook_options['c_args'] + inline_atomics,
       'link_args': ['-nostdlib', '-s', '-Wl,-Bsymbolic,-z,now,-z,norelro,-z,noseparate-code',
                     '-Wl,--version-script=' + open_map, '-lgcc']})
   mpi_staged += {'libpvm-rank': [rank_hook, '.'], 'libpvm-opens': [open_hook, '.']}
