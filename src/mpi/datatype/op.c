@@ -18,7 +18,7 @@ struct op op_predefined[OPS_PREDEFINED] = {
 #undef OP
 };
 
-enum { WIDE_COUNT_MIN = 16, ALIGNED_BYTES_MIN = 4096, LINE_BYTES = 64 };
+enum { WIDE_COUNT_MIN = 16 };
 
 static bool has_wide_vectors;
 
@@ -44,28 +44,16 @@ typedef void (*loop_f)(const void *restrict in, void *restrict inout, size_t cou
     }
 /* Wider vectors are chosen at run time. They have no fused operations, so the bits stay equal. */
 #if defined(__x86_64__)
-/* Returns how many of the |count| items lie before a cache line begins. Stores across two lines
- * would cost a long loop up to a third of its time. */
-static size_t count_head(const void *items, size_t count, size_t item_bytes)
-{
-    return count * item_bytes < ALIGNED_BYTES_MIN ? 0 : -(uintptr_t)items % LINE_BYTES / item_bytes;
-}
-
 #define WIDE_LOOP(name, members, statement) [[gnu::target("avx2")]] LOOP(name, members, statement)
 #define VECTOR_LOOP(name, members, statement)                                                      \
     LOOP(name##_narrow, members, statement)                                                        \
     WIDE_LOOP(name##_wide, members, statement)                                                     \
     static void name(const void *restrict in, void *restrict inout, size_t count)                  \
     {                                                                                              \
-        const size_t item_bytes = sizeof(struct { members; });                                     \
-        if (count < WIDE_COUNT_MIN || !has_wide_vectors) {                                         \
+        if (count >= WIDE_COUNT_MIN && has_wide_vectors)                                           \
+            name##_wide(in, inout, count);                                                         \
+        else                                                                                       \
             name##_narrow(in, inout, count);                                                       \
-            return;                                                                                \
-        }                                                                                          \
-        const size_t head = count_head(inout, count, item_bytes);                                  \
-        const ptrdiff_t at = (ptrdiff_t)(head * item_bytes);                                       \
-        name##_narrow(in, inout, head);                                                            \
-        name##_wide(address_at(in, at), address_at(inout, at), count - head);                      \
     }
 #else
 #define VECTOR_LOOP LOOP

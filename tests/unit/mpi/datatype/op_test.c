@@ -9,6 +9,7 @@
 #include "tap.h"
 
 #include <limits.h>
+#include <math.h>
 
 #define TYPE(name) (&datatype_predefined[DATATYPE_##name])
 #define OP(name) (&op_predefined[OP_##name])
@@ -87,25 +88,29 @@ static void refusals(void)
     OK(!op_accepts(OP(REPLACE), TYPE(INT)), "MPI_REPLACE is no reduction");
 }
 
-static bool sums_a_long_array(size_t start)
+/* Of two NaNs a processor keeps the first, and each loop may have its own order of operands. */
+static void bits_do_not_depend_on_the_address(void)
 {
-    enum { LENGTH = 2000, SLACK = 32 };
-    alignas(64) int in[LENGTH], sums[LENGTH + SLACK] = {};
-    bool is_right = true;
-    for (int i = 0; i < LENGTH; i++)
-        in[i] = i + 1;
-    op_apply(OP(SUM), in, sums + start, LENGTH, TYPE(INT));
-    for (size_t i = 0; i < LENGTH + SLACK; i++)
-        is_right &= sums[i] == (i >= start && i < start + LENGTH ? in[i - start] : 0);
-    return is_right;
+    enum { LENGTH = 600, SHIFTS = 8 };
+    double in[LENGTH], sums[SHIFTS][LENGTH + 1];
+    bool is_same = true;
+    for (int shift = 0; shift < SHIFTS; shift++) {
+        for (int i = 0; i < LENGTH; i++) {
+            in[i] = NAN;
+            sums[shift][i] = -NAN;
+        }
+        op_apply(OP(SUM), in, sums[shift], LENGTH, TYPE(DOUBLE));
+        for (int i = 0; i < LENGTH; i++)
+            is_same &= !signbit(sums[shift][i]) == !signbit(sums[0][i]);
+    }
+    OK(is_same, "all ranks get the same NaN");
 }
 
 static void wide_vectors(void)
 {
     op_use_wide_vectors(target_has_avx2());
     numbers();
-    OK(sums_a_long_array(0) && sums_a_long_array(1) && sums_a_long_array(15),
-       "a long array may begin anywhere in a cache line");
+    bits_do_not_depend_on_the_address();
     op_use_wide_vectors(false);
 }
 
