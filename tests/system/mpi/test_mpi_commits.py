@@ -59,11 +59,13 @@ def test_without_restart_the_same_command_resumes(user, hosts):
     assert take_results(user) == expected
 
 
-def test_a_checkpoint_resumes_after_an_upgrade_of_the_mpi_library(user):
+def test_a_checkpoint_resumes_after_a_change_of_pvms_library_but_not_of_the_users(user):
     upgraded = user.tmp / "upgraded"
     for part in user.build.bin, user.build.lib:
         shutil.copytree(part, upgraded / part.name, ignore=shutil.ignore_patterns("*.a"))
-    user.sh(f"{upgraded}/bin/pvm mpicc steps.c -o steps")
+    user.sh("mkdir -p pvm3/mpi && echo 'int model;' | cc -shared -xc - -o pvm3/mpi/libmodel.so && "
+            f"{upgraded}/bin/pvm mpicc steps.c -o steps -Wl,--no-as-needed -Lpvm3/mpi -lmodel "
+            '-Wl,-rpath,"$PWD/pvm3/mpi"')
     line = f"exec {upgraded}/bin/pvm mpirun --checkpoint saved -n 2 ./steps hang"
     for start in b"from step 0\n", b"from step 5\n":
         run = user.begin(line)
@@ -72,6 +74,7 @@ def test_a_checkpoint_resumes_after_an_upgrade_of_the_mpi_library(user):
         user.end(run, status=None, err="resumes from commit")
         with open(upgraded / "lib/pvm3/mpi/libmpi.so.40", "ab") as library:
             library.write(b"changed")
+    user.sh(f"echo changed >>pvm3/mpi/libmodel.so; {line}", status=1, err="another program or build")
 
 
 @full

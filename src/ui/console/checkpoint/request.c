@@ -64,12 +64,26 @@ static char *find_variable(struct arena *arena, const struct checkpoint_request 
     return arena_format(arena, "%s%s", prefix, value ? value : "");
 }
 
+static bool is_own_mpi(const struct program_file *file)
+{
+    static const char *const names[] = {
+#define MAIN(name) name,
+#define COMPANION MAIN
+#define STUB MAIN
+#include "base/rank_libraries.def"
+#undef MAIN
+#undef COMPANION
+#undef STUB
+        nullptr};
+    return str_has_any_prefix(file->name, names) && strstr(file->source, "/" RANKS_LIBRARIES "/");
+}
+
 /* A checkpoint must outlast an upgrade of PVM. */
 static void leave_out_mpi(struct program *program)
 {
     size_t count = 1;
     for (size_t i = 1; i < program->count; i++)
-        if (!strstr(program->files[i].source, "/" RANKS_LIBRARIES "/"))
+        if (!is_own_mpi(&program->files[i]))
             program->files[count++] = program->files[i];
     program->count = count;
 }
