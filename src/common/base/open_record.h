@@ -118,7 +118,7 @@ enum open_flag {
     OPEN_EXISTED = 1 << 0,
     OPEN_WAS_DIRECTORY = 1 << 1,
     OPEN_WAS_LINK = 1 << 2,    /* a symbolic one */
-    OPEN_WAS_SPECIAL = 1 << 3, /* a pipe, socket or device */
+    OPEN_WAS_SPECIAL = 1 << 3, /* a pipe, socket or device; also if it was made one later */
 
     /* Uses that change nothing. */
     OPEN_HAS_READ = 1 << 4, /* at any time; also by a map, an exec, a link or a rename */

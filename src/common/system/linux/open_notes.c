@@ -206,6 +206,8 @@ static void note_success(struct view *view, struct call *call)
         note_replaced(view, call);
     else
         view_note(view, call->id, event_of(call));
+    if (call->kind == CALL_MAKE_NODE && call->id)
+        view_entry(view, call->id)->flags |= OPEN_WAS_SPECIAL;
     note_signs_of_meeting(view, call);
 }
 
