@@ -6,10 +6,12 @@
 
 #include <dlfcn.h>
 #include <fenv.h>
+#include <float.h>
 #include <glob.h>
 #include <mpi.h>
 #include <poll.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -391,6 +393,23 @@ static void callback(void)
     expect_items(in, other, COUNT);
 }
 
+static void leave_at_trap(int number)
+{
+    _exit(number);
+}
+
+static void trap(void)
+{
+    MPI_Request request;
+    signal(SIGFPE, leave_at_trap);
+    feenableexcept(FE_OVERFLOW);
+    for (int i = 0; i < COUNT; i++)
+        out[i] = DBL_MAX;
+    MPI_Iallreduce(out, in, COUNT, MPI_DOUBLE, MPI_SUM, WORLD, &request);
+    for (;;)
+        pause();
+}
+
 static void deadlock(void)
 {
     MPI_Request request;
@@ -413,6 +432,7 @@ int main(int argc, char **argv)
                  {"no_thread", no_thread},
                  {"pvm_handler", pvm_handler},
                  {"callback", callback},
+                 {"trap", trap},
                  {"deadlock", deadlock}};
     const int level = strcmp(argv[1], "multiple") == 0 ? MPI_THREAD_MULTIPLE : MPI_THREAD_SINGLE;
     int provided, found = 0;
