@@ -9,6 +9,7 @@
 #include "runtime/error.h"
 #include "runtime/info.h"
 #include "runtime/port.h"
+#include "runtime/service.h"
 
 #include <errno.h>
 #include <string.h>
@@ -48,12 +49,17 @@ static int close_here(const struct file *file)
     return file_error(file->name, server_call(comm_world.group->rank, &request, NULL, NULL).error);
 }
 
-static int open_together(struct file *file)
+static bool serves_others(const struct file *file)
+{
+    return file->comm->group->rank == 0 && file->comm->group->size > 1;
+}
+
+static int open_in_store(struct file *file, int failure)
 {
     const struct group *group = file->comm->group;
-    struct store_reply reply = {0};
-    if (group->rank == 0)
-        reply = server_open(file->name, file->amode, group->size > 1);
+    struct store_reply reply = {.error = failure};
+    if (group->rank == 0 && !failure)
+        reply = server_open(file->name, file->amode);
     int error = together_reply(file, &reply);
     file->server = group->members[0];
     file->fd = (int)reply.number;
@@ -62,6 +68,16 @@ static int open_together(struct file *file)
     if ((error = together_ask(file, STORE_SIZE, 0, &file->pointer)) ||
         (error = together_ask(file, STORE_SEEK, file->pointer, NULL)))
         together_ask(file, STORE_CLOSE, 0, NULL);
+    return error;
+}
+
+/* The service thread runs only while it has files, since it keeps a deadlock from being ended. */
+static int open_together(struct file *file)
+{
+    const int failure = serves_others(file) ? server_hold() : 0;
+    const int error = open_in_store(file, failure);
+    if (error && !failure && serves_others(file))
+        service_release();
     return error;
 }
 
@@ -93,6 +109,8 @@ int api_file_close(struct file **fh)
     struct file *file = *fh;
     const int own_error = together_check(file->comm, close_here(file));
     int error = together_ask(file, STORE_CLOSE, 0, NULL);
+    if (serves_others(file))
+        service_release();
     if (own_error)
         error = own_error;
     if (error)

@@ -2,11 +2,27 @@
 /* The collective steps use the ordinary calls, on the private communicator of the file. */
 #include "calls/file_together.h"
 
+#include "base/str.h"
 #include "calls/api.h"
 #include "datatype/op.h"
 #include "fileio/server.h"
 #include "runtime/comm.h"
 #include "runtime/error.h"
+
+enum { CAUSE_BYTES = 512 };
+
+/* Any rank may be the first to end the run, so each must be able to tell the cause. */
+static int share_failure(struct comm *comm, int own_error, int class, int culprit)
+{
+    char own[CAUSE_BYTES], cause[CAUSE_BYTES] = "";
+    str_copy(own, sizeof(own), error_take_description());
+    str_copy(cause, sizeof(cause), own);
+    const bool is_told = api_bcast(cause, sizeof(cause), datatype_byte(), culprit, comm) == 0;
+    if (own_error)
+        return FAIL(own_error, "%s", own);
+    return FAIL(class, "the call has failed in rank %d%s%s", culprit, is_told && *cause ? ": " : "",
+                is_told ? cause : "");
+}
 
 /* Finds the largest |value|, and the largest complement, which is that of the smallest. */
 static int find_range(struct comm *comm, int error, int64_t value, int64_t range[2])
@@ -15,10 +31,10 @@ static int find_range(struct comm *comm, int error, int64_t value, int64_t range
     int64_t largest[4];
     const int failure = api_allreduce(own, largest, 4, &datatype_predefined[DATATYPE_INT64_T],
                                       op_max(), comm);
-    if (error || failure)
+    if (failure)
         return error ? error : failure;
     if (largest[0])
-        return FAIL((int)largest[0], "the call has failed in rank %d", (int)largest[1]);
+        return share_failure(comm, error, (int)largest[0], (int)largest[1]);
     range[0] = ~largest[3];
     range[1] = largest[2];
     return MPI_SUCCESS;

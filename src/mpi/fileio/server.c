@@ -21,7 +21,7 @@ struct request_body {
 
 _Static_assert(sizeof(struct request_body) <= PORT_BODY_BYTES_MAX, "a request fits in a packet");
 
-static struct request_body *received; /* NULL while no file is served */
+static struct request_body *received; /* NULL until a file is served */
 static char *outgoing;                /* room for a request to another process */
 static bool is_in_own_access;         /* this process has kept the lock of its store */
 
@@ -54,27 +54,17 @@ static void serve(struct packet *packet)
     store_unlock();
 }
 
-/* Returns 0 or an errno value. */
-static int start_serving(void)
+int server_hold(void)
 {
-    received = mem_alloc(sizeof(*received));
-    if (!received)
+    if (!received && !(received = mem_alloc(sizeof(*received))))
         return ENOMEM;
-    const int error = service_hold(SERVICE_FILES, serve);
-    if (error) {
-        mem_free(received);
-        received = NULL;
-    }
-    return error;
+    return service_hold(SERVICE_FILES, serve);
 }
 
-struct store_reply server_open(const char *path, int amode, bool is_shared)
+struct store_reply server_open(const char *path, int amode)
 {
-    struct store_reply reply = {.error = is_shared && !received ? start_serving() : 0};
-    if (reply.error)
-        return reply;
     store_lock();
-    reply = store_open(path, amode);
+    const struct store_reply reply = store_open(path, amode);
     store_unlock();
     return reply;
 }
@@ -113,7 +103,7 @@ struct store_reply server_call(int process, const struct store_request *request,
 int server_open_again(const char *path, int amode, int64_t identity)
 {
     const struct store_reply opened = server_open(
-        path, amode & (MPI_MODE_RDONLY | MPI_MODE_WRONLY | MPI_MODE_RDWR), false);
+        path, amode & (MPI_MODE_RDONLY | MPI_MODE_WRONLY | MPI_MODE_RDWR));
     struct store_request request = {.verb = STORE_IDENTIFY, .fd = (int)opened.number};
     if (opened.error)
         return -1;

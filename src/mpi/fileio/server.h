@@ -5,8 +5,10 @@
 
 #include "fileio/store.h"
 
-/* Opens a file in this process's store, and holds the service thread if the file |is_shared|. */
-struct store_reply server_open(const char *path, int amode, bool is_shared);
+/* Serves other processes until service_release(). Returns 0 or an errno value. */
+int server_hold(void);
+/* Opens a file in this process's store. */
+struct store_reply server_open(const char *path, int amode);
 /* Opens for this process alone the file whose STORE_IDENTIFY is |identity|. Returns its descriptor,
  * or -1 if |path| does not lead there. */
 int server_open_again(const char *path, int amode, int64_t identity);

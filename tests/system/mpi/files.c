@@ -293,6 +293,21 @@ static void fatal(void)
     MPI_File_close(&file);
 }
 
+/* The rank that meets the cause does not end the run. */
+static void fatal_together(void)
+{
+    open_all("/dev/full", MPI_MODE_WRONLY);
+    if (rank == 3)
+        MPI_File_set_errhandler(file, MPI_ERRORS_RETURN);
+    MPI_File_write_all(file, "x", rank == 3 ? 1 : 0, MPI_CHAR, &status);
+    MPI_File_close(&file);
+}
+
+static void deadlock(void)
+{
+    MPI_Recv(NULL, 0, MPI_CHAR, rank ^ 1, 0, MPI_COMM_WORLD, &status);
+}
+
 static int count_threads(void)
 {
     int count = 0;
@@ -371,7 +386,7 @@ int main(int argc, char **argv)
                  {"shared", shared},   {"busy", busy},           {"external", external},
                  {"sizes", sizes},     {"errors", errors},       {"fatal", fatal},
                  {"threads", threads}, {"reversed", reversed},   {"digits", digits},
-                 {"pieces", pieces}};
+                 {"pieces", pieces},   {"deadlock", deadlock},   {"together", fatal_together}};
     MPI_Init(&argc, &argv);
     MPI_Comm_rank(MPI_COMM_WORLD, &rank);
     for (int i = 1; i < argc; i++)

@@ -74,6 +74,11 @@ def test_errors_reach_the_ranks_that_they_concern(vm, run):
     assert not (vm.folder / "bad").exists()
     done = run("fatal", "--oversubscribe", status=41, err="/dev/full: No space left on device")
     assert "rank 3" in done.err and "MPI_File_write" in done.err
+    run("together", "--oversubscribe", status=41, err="in rank 3: /dev/full: No space left")
+
+
+def test_a_deadlock_is_ended_once_the_files_are_closed(run):
+    run("threads deadlock", "--oversubscribe", status=1, err="so they are ended")
 
 
 # Each rank prints the TCP segments and bytes of 200 barriers, with a use of the files before each.
@@ -83,6 +88,7 @@ TRAFFIC = """
     #include <mpi.h>
     #include <netinet/in.h>
     #include <stdio.h>
+    #include <sys/stat.h>
     #include <unistd.h>
     static unsigned segments, bytes;
     static void count(void)
@@ -100,6 +106,8 @@ TRAFFIC = """
         int rank, step = 0, has_route = 0;
         MPI_Init(&argc, &argv);
         MPI_Comm_rank(MPI_COMM_WORLD, &rank);
+        if (*argv[1 + rank] == 'p')
+            mkfifo(argv[1 + rank], 0600);
         const int fd = open(argv[1 + rank], O_RDWR | O_CREAT, 0600);
         for (; !has_route; count())
             MPI_Allreduce(&(int){segments > 20}, &has_route, 1, MPI_INT, MPI_LAND, MPI_COMM_WORLD);
@@ -126,5 +134,6 @@ def test_files_add_no_tcp_packet_to_the_next_message_and_pipes_no_bytes(vm, host
     _, plain_bytes = traffic("/dev/null /dev/null")
     segments, file_bytes = traffic("zero one")
     assert segments < 300 and file_bytes > 1.2 * plain_bytes
-    vm.sh("mkfifo pipe")
-    assert traffic("pipe /dev/null")[1] < 1.2 * plain_bytes
+    vm.sh("mkfifo present")
+    for pipe in "present", "planned":
+        assert traffic(f"{pipe} /dev/null")[1] < 1.2 * plain_bytes

@@ -27,8 +27,8 @@ void passive_ask(struct client *client, int source)
 /* A helper only finishes what the program has begun, unless it serves other tasks. */
 static bool has_one_thread(void)
 {
-    return LOCK_ALONE || (lock_has_helper() && !lock_has_server() && !lock_is_helper() &&
-                          self_thread_count() == 2);
+    return LOCK_ALONE || (!lock_has_server() && !lock_is_helper() &&
+                          self_thread_count() == (lock_has_helper() ? 2 : 1));
 }
 
 static bool is_passive(void)
