@@ -74,7 +74,8 @@ def test_a_checkpoint_resumes_after_a_change_of_pvms_library_but_not_of_the_user
         user.end(run, status=None, err="resumes from commit")
         with open(upgraded / "lib/pvm3/mpi/libmpi.so.40", "ab") as library:
             library.write(b"changed")
-    user.sh(f"echo changed >>pvm3/mpi/libmodel.so; {line}", status=1, err="another program or build")
+    user.sh(f"echo changed >>pvm3/mpi/libmodel.so; {line}", status=1,
+            err="another program or build")
 
 
 @full
