@@ -21,6 +21,14 @@
 #endif
 #endif
 
+#ifndef SYS_pwritev2
+#if defined(__LP64__) && defined(__x86_64__)
+#define SYS_pwritev2 328
+#elif defined(__aarch64__)
+#define SYS_pwritev2 287
+#endif
+#endif
+
 #ifndef F_OFD_SETLK
 #define F_OFD_SETLK 37
 #endif
