@@ -32,7 +32,7 @@ static void objects_and_lists(void)
 {
     struct strbuf sb = {0};
     json_addf(&sb, "{host:%s load:%.2f up:%c tasks:['t%x' null] none:{} deep:[[] [%c]]}", "a\"{",
-              0.5, true, 0x40002, false);
+              0.5, 1, 0x40002, 0);
     SAME_TEXT(strbuf_text(&sb),
               "{\"host\":\"a\\\"{\",\"load\":0.50,\"up\":true,\"tasks\":[\"t40002\",null],"
               "\"none\":{},\"deep\":[[],[false]]}",
