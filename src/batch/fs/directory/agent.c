@@ -97,6 +97,7 @@ int directory_agent_main(char **words)
     } else {
         holder_tell(FS_DECLINES, "%s", strbuf_text(&error));
     }
+    strbuf_fini(&error);
     session_close(&mount.session);
     directory_anchor_stop(&anchor);
     if (mount.server.tid)
