@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 enum { SERVED_WAY_BYTES = 32, SERVED_RENAME_EXCHANGE = 1 << 1 };
 
