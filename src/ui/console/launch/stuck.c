@@ -173,12 +173,16 @@ static bool is_passive(int tid)
     return answer == 1;
 }
 
+/* A thread may have sent a message and ended meanwhile, so the waits are checked again. */
 static bool are_passive(const struct owned *owned)
 {
+    struct waits waits = {0};
     MAP_EACH(const struct owned_task, task, &owned->tasks)
         if (!task->has_ended && !is_passive(task->tid))
             return false;
-    return true;
+    const bool do_still_wait = are_all_stuck(owned, &waits);
+    forget_waits(&waits);
+    return do_still_wait;
 }
 
 /* Without counts, only messages inside one host are sure to have arrived. */
