@@ -51,7 +51,7 @@ static struct {
     pthread_key_t leaving; /* its destructor runs when a thread ends */
     bool has_leaving;
     unsigned helpers;
-    bool has_server;
+    bool has_server, has_had_helper;
 } lock = {.sleepers = {&lock.sleepers, &lock.sleepers}, .kick = {-1, -1}};
 
 static struct lock_thread main_thread = {.is_main = true, .id = MAIN_ID};
@@ -87,6 +87,7 @@ void lock_become_helper(bool is_server)
     me->is_helper = true;
     me->is_server = is_server;
     lock.helpers++;
+    lock.has_had_helper = true;
     lock.has_server |= is_server;
 }
 
@@ -102,7 +103,7 @@ bool lock_has_server(void)
 
 bool lock_has_one_user(void)
 {
-    return LOCK_ALONE || (lock.helpers > 0 && other_threads == lock.helpers);
+    return LOCK_ALONE || (lock.has_had_helper && other_threads == lock.helpers);
 }
 
 /* Selects the calling thread in the client. A new thread starts in the main thread's context. */
@@ -429,7 +430,7 @@ static void lock_forked(void)
     lock_inside.depth = 0;
     lock.client = NULL;
     lock.helpers = 0;
-    lock.has_server = false;
+    lock.has_server = lock.has_had_helper = false;
     other_threads = 0;
     lock.poller = NULL;
     lock.polling = lock.closers = 0;
