@@ -89,6 +89,18 @@ def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm):
     vm.end(job, "1\n", status=1, err="before a change of deck")
 
 
+@pytest.mark.faults
+def test_a_restart_on_the_same_hosts_keeps_its_service_and_knows_the_input_of_both_starts(vm):
+    vm.sh("echo 1 | tee deck later notes")
+    job = reading("echo $PVMFOLDER | cksum >>../services; if [ -e ../failed ]; then cat later; "
+                  "else cat deck; FAIL=5 ./team_files a series; touch ../failed; kill -9 $$; fi")
+    assert "restarts from commit" in fail(vm, job, step=8).err
+    first, second = (vm.home / "services").read_text().splitlines()
+    assert first == second != vm.sh("echo | cksum").out.strip()
+    vm.sh("echo 2 | tee deck later notes")
+    assert set(changes(vm.sh(job, status=1))[0].split(", ")) == {"deck", "later"}
+
+
 def test_unwatched_tasks_are_taken_to_read_every_old_file(vm):
     vm.sh("echo 1 >deck")
     job = f"{PVM} --per-host '*' -np 1 ./team_files"

@@ -363,7 +363,6 @@ void job_files_begin(struct job_files *files)
     rollbacks_begin(&files->resumed, files->folder);
     note_doubts(files);
     files->started_ns = wall_ns();
-    files->seen_count = 0;
     files->knew_uses = files->inputs.knows_uses || !files->resumed.commit;
 }
 
@@ -422,6 +421,17 @@ void job_files_list_outputs(const struct job_files *files, struct strbuf *names)
 bool job_files_take_input(struct job_files *files, const void *bytes, size_t length)
 {
     return !files || !inputs_take_stream(&files->inputs, bytes, length) || refuse_changes(files);
+}
+
+void job_files_begin_record(struct job_files *files)
+{
+    if (files)
+        files->seen_count = files->seen_before = 0;
+}
+
+void job_files_keep_record(struct job_files *files)
+{
+    files->seen_before = files->seen_count;
 }
 
 void job_files_take_uses(struct job_files *files, const struct strbuf *answer)
@@ -537,7 +547,7 @@ void job_files_end_draft(struct job_files *files, uint32_t size, struct wr *out)
     MAP_EACH(struct output_file, file, &files->draft.files)
         if (files->list_count < size && file->record.kind == WRITTEN_AT_END)
             file->record.kind = WRITTEN_ANYWHERE;
-    files->inputs.knows_uses = files->knew_uses && files->seen_count >= size;
+    files->inputs.knows_uses = files->knew_uses && files->seen_count >= files->seen_before + size;
     outputs_write(&files->draft, files->folder, out);
     inputs_write(&files->inputs, out);
     WORDS_EACH(words, &files->doubts)

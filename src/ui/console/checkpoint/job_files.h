@@ -19,6 +19,7 @@ struct job_files {
     struct review *review;  /* until job_files_begin() */
     bool knew_uses;         /* of the job up to the commit from which the members have started */
     uint32_t seen_count;    /* of the tasks that are watched */
+    uint32_t seen_before;   /* those among them that belong to earlier starts */
     struct outputs resumed; /* at the commit from which the members have started */
     uint64_t resumed_key;   /* tells the checkpoint of |resumed| from all others */
     struct strbuf doubts;   /* word list: the bytes that no start could cut off; the job fails */
@@ -55,6 +56,9 @@ void job_files_list_outputs(const struct job_files *files, struct strbuf *names)
 /* Takes the next bytes of standard input, or with |length| 0 its end. Returns false after printing
  * that it has changed. This call and the next accept NULL. */
 bool job_files_take_input(struct job_files *files, const void *bytes, size_t length);
+/* Call one of these before each start: its uses go into a new record, or into that of the last. */
+void job_files_begin_record(struct job_files *files);
+void job_files_keep_record(struct job_files *files);
 /* Takes what an |answer| of base/folder_service.h tells of the files that the tasks use. */
 void job_files_take_uses(struct job_files *files, const struct strbuf *answer);
 

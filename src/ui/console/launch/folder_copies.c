@@ -11,6 +11,7 @@
 #include "console/common/out.h"
 #include "console/launch/detach.h"
 #include "console/launch/shared_files.h"
+#include "publish/host_table.h"
 #include "run/protocol/host_marks.h"
 #include "run/protocol/folder_client.h"
 #include "system/clock.h"
@@ -37,6 +38,12 @@ static struct strbuf results; /* word list: the names that have come back */
 static struct map result_keys;
 static struct strbuf waived;   /* word list of hosts: FOLDER_WAIVED */
 static struct strbuf failures; /* an answer that ends the run */
+
+/* The service of the last start may serve the next one too. */
+static struct {
+    uint64_t hosts_key;
+    struct strbuf value; /* of FOLDER_VARIABLE */
+} lasting;
 
 static void note_results(const struct strbuf *answer)
 {
@@ -254,6 +261,55 @@ static bool tell_results(const struct launch *launch, struct strbuf *answer)
     return is_told;
 }
 
+static uint64_t key_of_hosts(void)
+{
+    uint64_t key = HASH_BEGIN;
+    HOST_TABLE_EACH(host)
+        key = hash_word(hash_bytes(key, &host->hi_tid, sizeof(host->hi_tid)), host->hi_name);
+    return key;
+}
+
+static void begin_verdicts(void)
+{
+    verdict.pause_ms = PAUSE_MS_MIN;
+    verdict.due_ms = clock_monotonic_ms() + PAUSE_MS_MIN;
+}
+
+bool folder_copies_pause(struct launch *launch)
+{
+    if (!client.pid || !launch->has_loss || launch->is_cut_off || !launch->saver ||
+        launch->checkpoint.ask_copies || lasting.hosts_key != key_of_hosts())
+        return false;
+    read_verdict();
+    if (failures.length > 0)
+        return false;
+    ask_verdict();
+    read_verdict();
+    if (failures.length > 0 || *shared_files_fault())
+        return false;
+    detach_lock_folder(true);
+    unsetenv(FOLDER_VARIABLE);
+    return true;
+}
+
+void folder_copies_end_pause(void)
+{
+    folder_client_close(&client);
+}
+
+/* Returns false if there is no paused service, or if it does not fit the hosts any more. */
+static bool resume_service(void)
+{
+    if (client.pid && lasting.hosts_key != key_of_hosts())
+        folder_copies_end_pause();
+    if (!client.pid)
+        return false;
+    job_files_keep_record(job_files);
+    begin_verdicts();
+    need_memory(setenv(FOLDER_VARIABLE, strbuf_text(&lasting.value), 1) == 0);
+    return true;
+}
+
 bool folder_copies_open(struct launch *launch)
 {
     struct strbuf request = {0}, answer = {0};
@@ -262,10 +318,14 @@ bool folder_copies_open(struct launch *launch)
     if (!needs_service)
         return true;
     served = launch;
-    launch->started_count = 0;
     job_files = saver_files(launch->saver);
     detach_tell_backups();
     detach_lock_folder(false);
+    if (resume_service())
+        return true;
+    launch->started_count = 0;
+    job_files_begin_record(job_files);
+    lasting.hosts_key = launch->saver ? key_of_hosts() : 0;
     text_addf(&request, "prepare%s", strbuf_text(&launch->rank_hosts));
     if (!launch->has_ranks)
         host_marks_list_usable(&launch->hosts.list, launch->hosts.users_host, &request);
@@ -277,11 +337,12 @@ bool folder_copies_open(struct launch *launch)
     }
     if (is_ready && *folder_answer_find(&answer, FOLDER_APART))
         hold_for_copies(launch);
-    verdict.pause_ms = PAUSE_MS_MIN;
-    verdict.due_ms = clock_monotonic_ms() + PAUSE_MS_MIN;
+    begin_verdicts();
     if (is_ready) {
         folder_answer_table(&answer, &launch->folders);
-        need_memory(setenv(FOLDER_VARIABLE, folder_answer_find(&answer, FOLDER_VALUE), 1) == 0);
+        text_cut(&lasting.value, 0);
+        text_addf(&lasting.value, "%s", folder_answer_find(&answer, FOLDER_VALUE));
+        need_memory(setenv(FOLDER_VARIABLE, strbuf_text(&lasting.value), 1) == 0);
     } else {
         folder_client_close(&client);
     }

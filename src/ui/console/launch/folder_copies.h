@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The directories of the tasks on hosts that do not share the user's. Each start of the tasks has a
- * service of its own (base/folder_service.h). So at a restart the files come back, are taken back
- * to the commit here, and go out again. The calls return false after printing the cause. */
+/* The directories of the tasks on hosts that do not share the user's. Each start with such hosts
+ * has a service of its own (base/folder_service.h). So at a restart the files come back, are taken
+ * back to the commit here, and go out again. The calls return false after printing the cause. */
 #ifndef CONSOLE_LAUNCH_FOLDER_COPIES_H
 #define CONSOLE_LAUNCH_FOLDER_COPIES_H
 
@@ -17,6 +17,12 @@ bool folder_copies_open(struct launch *launch);
 bool folder_copies_add_host(struct launch *launch, const char *name);
 /* Call it often while the tasks run; it alone does not block. False after a bad verdict. */
 bool folder_copies_check(void);
+/* Call it when the tasks have ended. After a loss no files need to travel if all hosts are still
+ * there and share the directory. It then keeps the service for the next start, and returns true.
+ * Else call folder_copies_close(). */
+bool folder_copies_pause(struct launch *launch);
+/* For a pause that no start follows; else it does nothing. */
+void folder_copies_end_pause(void);
 /* Brings the changes back, when the tasks have ended with |status|. A lost copy is no failure if
  * the job restarts. Files that the tasks have shared may be one: console/launch/shared_files.h. */
 bool folder_copies_close(struct launch *launch, int status);

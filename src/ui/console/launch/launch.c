@@ -347,7 +347,7 @@ static int run_until_done(struct console *console, struct launch *launch, int co
         }
         if (launch->trial.until)
             launch->has_loss = false;
-        if (!folder_copies_close(launch, status))
+        if (!folder_copies_pause(launch) && !folder_copies_close(launch, status))
             return status ? status : 1;
         if (!launch->has_loss || !begin_restart(launch))
             return status;
@@ -393,6 +393,7 @@ int launch_run(struct console *console, struct launch *launch)
     pvmi_keep_arrived(true);
     web_report_begin(launch);
     int status = run_until_done(console, launch, count, tids);
+    folder_copies_end_pause();
     if (status != 0 && !launch->end_signal)
         tell_withheld(launch, pvm_tidtohost(console->tid));
     if (!saver_close(launch->saver, status == 0 && !launch->end_signal,

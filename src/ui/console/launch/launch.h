@@ -77,7 +77,7 @@ struct launch {
     struct strbuf check_ignored; /* word list */
     struct launch_trial trial;
     struct saver *saver;   /* while the tasks run; NULL without --checkpoint */
-    size_t started_count;  /* of the tasks since the last start, with their descendants */
+    size_t started_count;  /* of the tasks of the present service, with their descendants */
     struct map used_hosts; /* the tids of the daemons that have had a task */
     bool always_copies;    /* --copy */
     bool copies_folder, has_same_path;
