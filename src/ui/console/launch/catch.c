@@ -54,10 +54,18 @@ static void mask_warnings(int how)
     sigprocmask(how, &set, NULL);
 }
 
+/* A new handler would forget a request to end that has come between two starts. */
+static bool keeps_handler(int number)
+{
+    return signal_has_handler(number, SIG_IGN) ||
+           (catch_asks_for_end(number) && signal_has_handler(number, note_signal));
+}
+
 void catch_prepare(void)
 {
     is_spawning = 1;
-    signals_end_on_interrupt();
+    if (signal_count(SIGINT) == 0)
+        signals_end_on_interrupt();
     mask_warnings(SIG_BLOCK);
 }
 
@@ -69,7 +77,7 @@ void catch_begin(void)
     signal_handle(SIGTTIN, SIG_IGN);
     signal_handle(SIGXFSZ, SIG_IGN);
     ARRAY_EACH(number, numbers, ARRAY_LEN(numbers)) {
-        if (!signal_has_handler(*number, SIG_IGN))
+        if (!keeps_handler(*number))
             signal_handle(*number, note_signal);
     }
     mask_warnings(SIG_UNBLOCK);
