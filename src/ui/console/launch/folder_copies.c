@@ -275,6 +275,17 @@ static void begin_verdicts(void)
     verdict.due_ms = clock_monotonic_ms() + PAUSE_MS_MIN;
 }
 
+/* A service that has left the virtual machine still answers, but starts no agents. */
+static bool has_watched_all(const struct launch *launch)
+{
+    struct folder_address address;
+    const bool has = folder_address_parse(&address, strbuf_text(&lasting.value)) &&
+                     pvm_pstat(address.tid) == PvmOk &&
+                     job_files->seen_count >= launch->started_count;
+    folder_address_fini(&address);
+    return has;
+}
+
 bool folder_copies_pause(struct launch *launch)
 {
     if (!client.pid || !launch->has_loss || launch->is_cut_off || !launch->saver ||
@@ -285,7 +296,7 @@ bool folder_copies_pause(struct launch *launch)
         return false;
     ask_verdict();
     read_verdict();
-    if (failures.length > 0 || *shared_files_fault())
+    if (failures.length > 0 || *shared_files_fault() || !has_watched_all(launch))
         return false;
     detach_lock_folder(true);
     unsetenv(FOLDER_VARIABLE);
