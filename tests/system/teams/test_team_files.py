@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A job that goes on from a checkpoint names its changed input, and tears and loses no output.
 test_team_losses.py draws the moments of losses."""
+import os
 import re
 import shutil
+import signal
 import sys
 
 import pytest
 
+import processes
 import pvmtest
 from planting import TESTS
 
@@ -79,9 +82,10 @@ def test_other_standard_input_is_refused(vm, source, is_other):
 
 
 @pytest.mark.faults
-def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm):
+@pytest.mark.parametrize("reader", ["cat deck", "read line <>deck; echo $line"])
+def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader):
     vm.sh("echo 1 >deck")
-    script = ("cat deck; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
+    script = (reader + "; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
               "until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$; }")
     job = vm.begin(reading(script))
     pvmtest.wait_until((vm.home / "failed").exists, "the fault")
@@ -99,6 +103,25 @@ def test_a_restart_on_the_same_hosts_keeps_its_service_and_knows_the_input_of_bo
     assert first == second != vm.sh("echo | cksum").out.strip()
     vm.sh("echo 2 | tee deck later notes")
     assert set(changes(vm.sh(job, status=1))[0].split(", ")) == {"deck", "later"}
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_signal_between_two_starts_ends_the_job(vm, number):
+    """The launcher waits for its stopped service after the task has ended."""
+    job = vm.begin("exec env --default-signal=INT " + reading(
+        "echo $$ >../own; mv ../own ../task; exec sleep 1000"))
+    pvmtest.wait_until((vm.home / "task").exists, "the first start")
+    task = int((vm.home / "task").read_text())
+    service, = (pid for pid in processes.children_of(job.pid)
+                if "--folder-service" in processes.words_of(pid))
+    os.kill(service, signal.SIGSTOP)
+    processes.end_pid(task)
+    while b"ended by signal" not in job.stderr.readline():
+        assert job.poll() is None
+    job.send_signal(number)
+    os.kill(service, signal.SIGCONT)
+    vm.end(job, status=None)
 
 
 def test_unwatched_tasks_are_taken_to_read_every_old_file(vm):

@@ -563,13 +563,21 @@ static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags
     return !is_software;
 }
 
+/* Fortran opens its input for writing too, and a record takes any later change of such a file for a
+ * task's. If no task was seen to write it, and none can do so unseen, it is the user's. */
+static bool is_edited_input(const struct path_use *use)
+{
+    return use->place == 0 && use->flags & OPEN_HAS_READ && use->moments[OPEN_UNCHANGED].tick &&
+           !use->moments[OPEN_CHANGED].tick && !use->is_being_written;
+}
+
 /* The files behind a link have other names, so the link counts as a listing too. */
 static void answer_use(struct hub *hub, struct used_path *path)
 {
     enum { READS = OPEN_HAS_READ | OPEN_HAS_MISSED | OPEN_HAS_LISTED | OPEN_WAS_LINK };
     uint32_t flags = 0;
     ARRAY_EACH(use, path->uses, path->count)
-        flags |= use->flags;
+        flags |= is_edited_input(use) ? use->flags & ~(uint32_t)OPEN_ANY_CHANGE : use->flags;
     const char kind = flags & OPEN_ANY_CHANGE ? FOLDER_OUTPUT : FOLDER_INPUT;
     if (kind == path->told_use || !(flags & (READS | OPEN_ANY_CHANGE)))
         return;
