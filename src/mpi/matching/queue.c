@@ -27,7 +27,9 @@ static int pattern_for(const struct match_queue *queue, const struct envelope *s
 {
     if (queue->has_receives)
         return 0;
-    return (search->process == MATCH_ANY ? 1 : 0) | (search->tag == MATCH_ANY ? 2 : 0);
+    const int of_process = search->process == MATCH_ANY ? 1 : 0;
+    const int of_tag = search->tag == MATCH_ANY ? 2 : 0;
+    return of_process | of_tag;
 }
 
 static bool is_indexed(const struct match_queue *queue, int pattern)

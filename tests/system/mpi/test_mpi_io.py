@@ -124,6 +124,7 @@ TRAFFIC = """
 def test_files_add_no_tcp_packet_to_the_next_message_and_pipes_no_bytes(vm, hosts):
     def traffic(files):
         words = vm.sh(f"pvm mpirun --host localhost,north -n 2 ./traffic {files}").out.split()
+        assert len(words) == 4, words
         return max(map(int, words[::2])), max(map(int, words[1::2]))
 
     if not (vm.build.lib / "libpvm3seal.so").exists():

@@ -121,7 +121,7 @@ def test_a_signal_between_two_starts_ends_the_job(vm, number):
         assert job.poll() is None
     job.send_signal(number)
     os.kill(service, signal.SIGCONT)
-    vm.end(job, status=None)
+    assert vm.end(job, status=None).status in (-number, 128 + number)
 
 
 def test_unwatched_tasks_are_taken_to_read_every_old_file(vm):

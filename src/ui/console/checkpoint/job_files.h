@@ -56,11 +56,12 @@ void job_files_list_outputs(const struct job_files *files, struct strbuf *names)
 /* Takes the next bytes of standard input, or with |length| 0 its end. Returns false after printing
  * that it has changed. This call and the next accept NULL. */
 bool job_files_take_input(struct job_files *files, const void *bytes, size_t length);
-/* Call one of these before each start: its uses go into a new record, or into that of the last. */
-void job_files_begin_record(struct job_files *files);
-void job_files_keep_record(struct job_files *files);
 /* Takes what an |answer| of base/folder_service.h tells of the files that the tasks use. */
 void job_files_take_uses(struct job_files *files, const struct strbuf *answer);
+/* Call one of these before each start: its uses go into a new record, or into that of the last.
+ * The first accepts NULL. */
+void job_files_begin_record(struct job_files *files);
+void job_files_keep_record(struct job_files *files);
 
 void job_files_begin_draft(struct job_files *files);
 /* Takes the |list| of CHECKPOINT_TAG_FILES, which a member on |host| has sent at its time
