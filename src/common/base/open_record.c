@@ -19,7 +19,9 @@ enum {
     AWAITS_APPEND = 8,
     IS_EXEMPT = 16,
     IS_LACK = 32,
-    HAS_PURPOSE = 64 /* and the bits above it, by enum open_purpose */
+    MAY_HIDE_WRITES = 64, /* although it has no writer now */
+    WAS_EDITED = 128,
+    HAS_PURPOSE = 256 /* and the bits above it, by enum open_purpose */
 };
 
 void open_record_init(struct open_record *record, uint32_t site, uint32_t site_count)
@@ -289,6 +291,11 @@ bool open_entry_was_missed(const struct open_entry *entry, enum open_purpose pur
     return entry->flags & OPEN_HAS_MISSED && entry->progress & (uint32_t)HAS_PURPOSE << purpose;
 }
 
+bool open_entry_was_edited(const struct open_entry *entry)
+{
+    return entry->progress & WAS_EDITED;
+}
+
 bool open_entry_has_begun(const struct open_entry *entry)
 {
     return entry->progress & HAS_BEGUN;
@@ -374,6 +381,7 @@ static const struct {
     [OPEN_ENDS_READING] = {OPEN_HAS_READ, OPEN_LAST_USE},
     [OPEN_BEGINS_WRITING] = {0, OPEN_LAST_USE},
     [OPEN_ENDS_WRITING] = {0, OPEN_LAST_USE},
+    [OPEN_CLOSES_WRITER] = {0, OPEN_LAST_USE},
     [OPEN_LISTS] = {OPEN_HAS_LISTED, OPEN_LAST_LISTING},
     [OPEN_WALKS] = {OPEN_HAS_LISTED | OPEN_HAS_WALKED, OPEN_LAST_LISTING},
     [OPEN_SEARCHES] = {OPEN_HAS_SEARCHED, OPEN_LAST_SEARCH},
@@ -421,7 +429,8 @@ static void count_openings(struct open_entry *entry, enum open_event event)
     switch (event) {
     case OPEN_MAY_WRITE:
     case OPEN_MAY_APPEND:
-        entry->progress |= event == OPEN_MAY_WRITE ? AWAITS_OVERWRITE : AWAITS_APPEND;
+        entry->progress |= event == OPEN_MAY_WRITE ? AWAITS_OVERWRITE
+                                                   : AWAITS_APPEND | MAY_HIDE_WRITES;
         [[fallthrough]];
     case OPEN_REPLACES:
         entry->write_count++;
@@ -436,6 +445,9 @@ static void count_openings(struct open_entry *entry, enum open_event event)
         entry->writer_count++;
         break;
     case OPEN_ENDS_WRITING:
+        entry->progress |= MAY_HIDE_WRITES;
+        [[fallthrough]];
+    case OPEN_CLOSES_WRITER:
         entry->writer_count--;
         break;
     default:
@@ -464,6 +476,8 @@ static void note_event(struct open_record *record, struct open_entry *entry, enu
         set_mark(record, entry, OPEN_UNCHANGED, now);
     if (flags & OPEN_ANY_CHANGE)
         note_change(record, entry, event, now);
+    if (flags & OPEN_ANY_CHANGE && is_now && open_entry_was_edited(entry))
+        entry->progress &= ~(uint32_t)WAS_EDITED; /* it was found before its writer could note it */
     if (flags & OPEN_HAS_READ && !(old & (OPEN_HAS_EMPTIED | OPEN_HAS_REPLACED)))
         set_mark(record, entry, OPEN_LAST_READ, now);
     set_mark(record, entry, meanings[event].mark, now);
@@ -485,6 +499,16 @@ void open_entry_note(struct open_record *record, struct open_entry *entry, enum 
     note_event(record, entry, event, true, now_us);
 }
 
+/* An editor may put a new file in the place of the one that is open. */
+static bool is_edit(const struct open_record *record, const struct open_entry *entry,
+                    struct open_file_state state)
+{
+    if (!is_ordered(record, entry) || entry->flags & OPEN_ANY_CHANGE)
+        return false;
+    return state.inode != entry->state.inode ||
+           (entry->writer_count == 0 && !(entry->progress & MAY_HIDE_WRITES));
+}
+
 void open_entry_compare(struct open_record *record, struct open_entry *entry,
                         struct open_file_state state, uint64_t now_us)
 {
@@ -493,6 +517,8 @@ void open_entry_compare(struct open_record *record, struct open_entry *entry,
                          (state.size_bytes == 0 || state.mtime_ns == old->mtime_ns);
     if (is_same || !open_entry_awaits_write(entry))
         return;
+    if (is_edit(record, entry, state))
+        entry->progress |= WAS_EDITED;
     enum open_event event = entry->progress & AWAITS_OVERWRITE ? OPEN_OVERWRITES : OPEN_APPENDS;
     if (state.size_bytes == 0)
         event = OPEN_EMPTIES;

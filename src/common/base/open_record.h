@@ -222,6 +222,10 @@ const struct open_entry *open_record_next_changed(const struct open_record *reco
 const struct open_entry *open_record_lookup(const struct open_record *record, const char *name);
 
 bool open_entry_was_missed(const struct open_entry *entry, enum open_purpose purpose);
+/* The flags take any change of a file that was opened for writing for the site's own. This is true
+ * if the change was only found, and none of the site's processes can have made it. It needs sites,
+ * and a file in the working directory. */
+bool open_entry_was_edited(const struct open_entry *entry);
 
 static inline const char *open_entry_name(const struct open_record *record,
                                           const struct open_entry *entry)
@@ -275,10 +279,11 @@ enum open_event {
     OPEN_REMOVES,
     OPEN_RENAMES,
     OPEN_CHANGES_MODE,
-    OPEN_BEGINS_READING, /* these four count the readers and writers */
+    OPEN_BEGINS_READING, /* these five count the readers and writers */
     OPEN_ENDS_READING,
     OPEN_BEGINS_WRITING,
     OPEN_ENDS_WRITING,
+    OPEN_CLOSES_WRITER, /* the same, after open_entry_compare() has seen all that it wrote */
     /* The rest are for the entry of a directory's listings. */
     OPEN_LISTS,
     OPEN_WALKS,

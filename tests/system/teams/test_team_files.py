@@ -82,15 +82,27 @@ def test_other_standard_input_is_refused(vm, source, is_other):
 
 
 @pytest.mark.faults
-@pytest.mark.parametrize("reader", ["cat deck", "read line <>deck; echo $line"])
-def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader):
+@pytest.mark.parametrize("reader, editor, later", [
+    ("cat deck", "echo 2 >deck", ":"),
+    ("read line <>deck; echo $line", "echo 2 >deck", ":"),
+    ("read line <>deck; echo $line", "echo 2 >deck", "read line <>deck"),
+    ("exec 3<>deck; cat <&3", "sed -i s/1/2/ deck", ":")])
+def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader, editor, later):
     vm.sh("echo 1 >deck")
     script = (reader + "; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
-              "until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$; }")
+              f"until [ -e ../edited ]; do sleep 0.05; done; {later}; kill -9 $$; }}")
     job = vm.begin(reading(script))
     pvmtest.wait_until((vm.home / "failed").exists, "the fault")
-    vm.sh("echo 2 >deck; touch ../edited")
+    vm.sh(f"{editor}; touch ../edited")
     vm.end(job, "1\n", status=1, err="before a change of deck")
+
+
+@pytest.mark.faults
+@pytest.mark.parametrize("writer", ["echo 2 >>deck", "echo 22 1<>deck", "expr 22 1<>deck"])
+def test_a_write_through_stdio_is_no_edit(vm, writer):
+    vm.sh("echo 1 >deck")
+    vm.sh(reading(f'[ -e ../failed ] || {{ cat deck; bash -c "{writer}"; touch ../failed; '
+                  "FAIL=5 ./team_files a series; kill -9 $$; }"), "1\n", err="from commit 1")
 
 
 @pytest.mark.faults

@@ -563,12 +563,10 @@ static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags
     return !is_software;
 }
 
-/* Fortran opens its input for writing too, and a record takes any later change of such a file for a
- * task's. If no task was seen to write it, and none can do so unseen, it is the user's. */
+/* Fortran and C++ open their input for writing too. */
 static bool is_edited_input(const struct path_use *use)
 {
-    return use->place == 0 && use->flags & OPEN_HAS_READ && use->moments[OPEN_UNCHANGED].tick &&
-           !use->moments[OPEN_CHANGED].tick && !use->is_being_written;
+    return use->place == 0 && use->flags & OPEN_HAS_READ && use->was_edited;
 }
 
 /* The files behind a link have other names, so the link counts as a listing too. */

@@ -39,6 +39,7 @@ struct path_use {
     uint32_t flags; /* enum open_flag */
     uint32_t write_count;
     bool is_being_read, is_being_written;
+    bool was_edited;   /* open_entry_was_edited() */
     bool has_messages; /* MPI has brought its site the clock of another */
     struct use_moment moments[OPEN_MARKS];
     struct path_state state; /* now, if it has changed the path */

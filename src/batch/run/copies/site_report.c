@@ -73,6 +73,7 @@ void site_report_put_use(struct wr *out, const char *name, const struct open_rec
     wr_varint(out, entry->write_count);
     wr_varint(out, entry->reader_count);
     wr_varint(out, entry->writer_count);
+    wr_u8(out, open_entry_was_edited(entry) ? 1 : 0);
     for (size_t mark = 0; mark < OPEN_MARKS; mark++) {
         const struct open_moment moment = entry->moments[mark];
         wr_varint(out, moment.tick);
@@ -190,6 +191,7 @@ static void take_use(const struct site_report *report, struct rd *in, struct pat
     use->write_count = (uint32_t)rd_varint(in);
     use->is_being_read = rd_varint(in) > 0;
     use->is_being_written = rd_varint(in) > 0;
+    use->was_edited = rd_u8(in) != 0;
     for (size_t mark = 0; mark < OPEN_MARKS; mark++)
         take_moment(report, in, &use->moments[mark],
                     mark < OPEN_CLOCKS ? clocks + (mark * report->site_count) : nullptr);

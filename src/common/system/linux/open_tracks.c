@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 enum { TRACKED_MAX = 65536, MAPS_MAX = 256 };
 
@@ -142,10 +143,16 @@ void tracks_streamed(struct view *view, int fd, bool reads, bool writes)
         set_track(view, fd, track | reading | writing);
 }
 
+/* A shell writes to stdout and stderr through stdio. Only in a file that it may also read would
+ * such a write pass for the user's edit. */
 void tracks_copied(struct view *view, int fd, int copy)
 {
-    if (copy != fd)
-        set_track(view, copy, track_of(fd));
+    constexpr uint32_t both_ways = IS_WRITABLE | FOLLOWS_READS;
+    if (copy == fd)
+        return;
+    set_track(view, copy, track_of(fd));
+    if ((copy == STDOUT_FILENO || copy == STDERR_FILENO) && (track_of(fd) & both_ways) == both_ways)
+        tracks_streamed(view, copy, false, true);
 }
 
 void tracks_compare(struct view *view, int fd)
@@ -197,10 +204,12 @@ void tracks_end_stream(struct view *view, uint32_t track, int failure)
     if (track & HOLDS_TO_WRITE && view_enter(view)) {
         const int saved_errno = errno;
         compare_by_name(view, id_of(track));
+        if (!has_let_go)
+            view_note(view, id_of(track), OPEN_CLOSES_WRITER);
         view_leave(view);
         errno = saved_errno;
     }
-    change_hold(view, track, false);
+    change_hold(view, track & ~(uint32_t)HOLDS_TO_WRITE, false);
 }
 
 static void adopt(struct view *view, int fd)

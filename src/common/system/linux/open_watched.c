@@ -207,9 +207,9 @@ static bool is_mapped(const struct hold *hold)
 }
 
 /* The last hold takes the place of this one. */
-static void release(struct view *view, struct hold *hold)
+static void release(struct view *view, struct hold *hold, enum open_event end_of_writer)
 {
-    view_note(view, hold->id, hold->writes ? OPEN_ENDS_WRITING : OPEN_ENDS_READING);
+    view_note(view, hold->id, hold->writes ? end_of_writer : OPEN_ENDS_READING);
     *hold = holds[--hold_count];
 }
 
@@ -229,7 +229,7 @@ static void note_close(struct view *view, pid_t thread, int fd)
             continue;
         view_compare(view, hold->id, &status);
         if (!has_other_descriptor(hold, fd) && !is_mapped(hold))
-            release(view, hold);
+            release(view, hold, OPEN_CLOSES_WRITER);
     }
     view_leave(view);
 }
@@ -241,7 +241,7 @@ static void note_exit(struct view *view, pid_t process)
         return;
     for (size_t i = hold_count; i-- > 0;) {
         if (process == 0 || holds[i].process == process)
-            release(view, &holds[i]);
+            release(view, &holds[i], OPEN_ENDS_WRITING);
     }
     view_leave(view);
 }
