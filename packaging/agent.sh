@@ -9,7 +9,7 @@ processor=$1 version=$2 tree=$3 extension=$4 folder=$5
 strip=$processor-linux-gnu-strip libraries=$folder/lib-$processor
 
 mkdir -p "$libraries/pvm3/mpi/stubs"
-for name in pvmd pvm pvm-run; do
+for name in pvmd pvm pvm-run pvm-fs; do
     "$strip" -o "$folder/$name-$processor" "$tree/bin/$name"
 done
 for name in libpvm3.so.3 libgpvm3.so.3 libfpvm3.so.3 pvm3/libpvm3seal.so; do

@@ -21,7 +21,8 @@ from typing import Any
 TAG = "cp311-abi3"  # Py_LIMITED_API of core/core.h
 OWN_LICENCE = "BSD-3-Clause"
 LICENCES = {"libbsd": "BSD-2-Clause AND BSD-3-Clause AND ISC", "libcrypto": "Apache-2.0",
-            "libedit": "BSD-3-Clause", "libmicrohttpd": "LGPL-2.1-or-later",
+            "libedit": "BSD-3-Clause", "libfuse3": "LGPL-2.1-only",
+            "libmicrohttpd": "LGPL-2.1-or-later",
             "libmd": "BSD-2-Clause AND BSD-3-Clause AND ISC AND Beerware",
             "libtinfo": "X11-distribute-modifications-variant", "libuv": "MIT"}
 mesonpy = importlib.import_module("mesonpy")

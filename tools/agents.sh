@@ -23,7 +23,8 @@ for program in clang-22 "$triple-gcc"; do
     fi
 done
 [ -e "$root/complete" ] || echo "fetching the libraries and Python's headers for $arch"
-tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libxxhash-dev libpython3-dev
+tools/sysroot.sh $arch "$dir" libuv1-dev libssl-dev libedit-dev libfuse3-dev libxxhash-dev \
+    libpython3-dev
 # The C library is the cross compiler's, and so are its headers, since the root's may be newer.
 # Meson would drop their directory from c_args, so it is a part of the command.
 # Debian's scripts for the linker have absolute paths.
@@ -52,11 +53,12 @@ END
 # shellcheck disable=SC2086 # a list of options
 tools/setup.sh "$build" ${MESON_OPTIONS:-} --cross-file "$dir/cross.ini" -Dstatic_programs=true \
     -Ddebug=false -Dtests=false -Dconsole=enabled -Dweb=disabled -Dfabric=disabled \
-    -Dfortran=disabled -Dpython_headers="$(echo "$root"/usr/include/python3.*),$root/usr/include"
+    -Dfortran=disabled -Dfuse=enabled \
+    -Dpython_headers="$(echo "$root"/usr/include/python3.*),$root/usr/include"
 echo "compiling for $processor; the linker's warnings about static programs do no harm"
 extension=python/pvm/_core.abi3.so
-tools/compile.py "$build" pvmd.staged pvm.staged pvm-run.staged libpvm3.staged libgpvm3.staged \
-    libfpvm3.staged libpvm3seal.staged mpi-staged $extension
+tools/compile.py "$build" pvmd.staged pvm.staged pvm-run.staged pvm-fs.staged libpvm3.staged \
+    libgpvm3.staged libfpvm3.staged libpvm3seal.staged mpi-staged $extension
 rm -rf "$dir/agent"
 packaging/agent.sh $processor "$(sed -n "1s/.* version: '\([^']*\)'.*/\1/p" meson.build)" \
     "$build/stage" "$build/$extension" "$dir/agent"

@@ -37,7 +37,7 @@ choose_sources() {
     done >"$dir/apt/sources.list"
 }
 
-[ ! -e "$root/complete" ] || exit 0
+[ "$(cat "$root/complete" 2>/dev/null)" != "$*" ] || exit 0
 [ "${OFFLINE:-0}" != 1 ] || missing "libraries for $arch are not here, and OFFLINE=1"
 command -v apt-get >/dev/null || missing "the libraries for $arch come by apt-get, which is missing"
 rm -rf "$dir/apt" "$root"
@@ -52,4 +52,4 @@ for package in "$dir"/apt/archives/*.deb; do
     dpkg-deb -x "$package" "$root"
 done
 rm -rf "$dir/apt"
-touch "$root/complete"
+echo "$*" >"$root/complete"

@@ -58,7 +58,7 @@ build_programs() {
     configure "$build/programs" "$debian" \
         "$microhttpd/lib/pkgconfig:$openssl/lib/pkgconfig:/usr/lib/$debian/pkgconfig" \
         "-B/usr/lib/$debian" -Dstatic_programs=true -Ddaemon=enabled -Dconsole=enabled \
-        -Dweb=enabled -Dfuse=disabled
+        -Dweb=enabled -Dfuse=enabled
     ninja -C "$build/programs" -j "$(nproc)" programs
 }
 
@@ -86,7 +86,8 @@ offer_dependencies() {
 build_libraries() {
     offer_dependencies
     configure "$build/libraries" "$conda" "$build" "" -Dconsole=disabled -Dweb=disabled \
-        -Ddaemon=auto -Dfabric=enabled -Dfortran=enabled -Dpkgconfig.relocatable=true \
+        -Ddaemon=auto -Dfabric=enabled -Dfortran=enabled -Dfuse=disabled \
+        -Dpkgconfig.relocatable=true \
         -Dpython_headers="$(echo /usr/include/python3.*),$build/include" \
         -Dinstalled_by='archive; unpack a newer one and run its install.sh'
     PREFIX=/usr DESTDIR=$build JOBS=$(nproc) tools/install.py "$build/libraries"

@@ -19,7 +19,8 @@ from urllib.parse import quote
 
 COMPILERS = Path("/opt/compilers")
 PREPARED = Path("/opt/pvm")  # prepare.sh builds the source NAME in PROCESSOR/NAME
-LICENCES = {"gcc": "GPL-3.0-or-later WITH GCC-exception-3.1", "glibc": "LGPL-2.1-or-later",
+LICENCES = {"fuse3": "LGPL-2.1-only",
+            "gcc": "GPL-3.0-or-later WITH GCC-exception-3.1", "glibc": "LGPL-2.1-or-later",
             "libbsd": "BSD-2-Clause AND BSD-3-Clause AND ISC", "libedit": "BSD-3-Clause",
             "libmicrohttpd": "LGPL-2.1-or-later", "libuv1": "MIT",
             "ncurses": "X11-distribute-modifications-variant", "openssl": "Apache-2.0",

@@ -14,7 +14,7 @@ Name: pvm
 Version: 5.0.0
 Release: 1
 Summary: Parallel Virtual Machine
-License: BSD-3-Clause AND BSD-2-Clause AND ISC AND MIT AND X11-distribute-modifications-variant AND Apache-2.0 AND LGPL-2.1-or-later AND GPL-3.0-or-later WITH GCC-exception-3.1
+License: BSD-3-Clause AND BSD-2-Clause AND ISC AND MIT AND X11-distribute-modifications-variant AND Apache-2.0 AND LGPL-2.1-only AND LGPL-2.1-or-later AND GPL-3.0-or-later WITH GCC-exception-3.1
 Source0: pvm-%{version}-linux-%{_target_cpu}.tar.gz
 ExclusiveArch: x86_64 aarch64
 

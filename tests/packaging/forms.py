@@ -21,8 +21,8 @@ TOOLS = {"deb": "gfortran", "rpm": "rpm", "image": "bubblewrap skopeo umoci",
          "source": "clang-22 make meson xz-utils libuv1-dev libssl-dev libedit-dev libxxhash-dev",
          "wheel": "python3-venv python3-cloudpickle"}
 WHEEL_LIBRARIES = {"libbsd": "libbsd0", "libcrypto": "libssl3", "libedit": "libedit2",
-                   "libmd": "libmd0", "libmicrohttpd": "libmicrohttpd12", "libtinfo": "libtinfo6",
-                   "libuv": "libuv1"}  # and their packages
+                   "libfuse3": "libfuse3-3", "libmd": "libmd0", "libmicrohttpd": "libmicrohttpd12",
+                   "libtinfo": "libtinfo6", "libuv": "libuv1"}  # and their packages
 OPENSSL_WITH_VAES = 3, 1
 # Folders that all programs of a user share.
 HOME_FOLDERS = rf"{HOME}/\.local(/bin|/share)? d"

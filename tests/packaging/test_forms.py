@@ -7,6 +7,7 @@ import pathlib
 import shutil
 import subprocess
 import sys
+import tempfile
 
 import pytest
 
@@ -20,7 +21,10 @@ NOBODY = 65534  # root would make a /var/tmp on the bare host, and copy there
 INSTALLED = ("gcc libc6-dev pkgconf python3-pytest openssh-client pvm pvm-dev pvm-examples "
              "tablix2 slang-pvm slsh netpipe-pvm").split()
 # Only downloaded, so that a form which needs one of them and does not say so fails.
-DOWNLOADED = " ".join([*forms.TOOLS.values(), "libuv1 libmicrohttpd12"]).split()
+DOWNLOADED = " ".join([*forms.TOOLS.values(), "libuv1 libfuse3-3 libmicrohttpd12"]).split()
+# Lays the archive $0 out as a build, opens FUSE to all users as udev does, and runs a command.
+STAGE_WITH_FUSE = """chmod 755 .; tar xf "$0"; mv pvm-* stage
+                     mknod -m 666 fuse c 10 229; mount --bind fuse /dev/fuse; exec "$@" """
 
 
 def output_of(*command):
@@ -61,10 +65,27 @@ def test_form_is_installed_used_and_removed(users_root, tmp_path, form):
          "python3", "-B", "/srv/source/tests/packaging/forms.py", form)
 
 
-def test_archive_serves_a_host_with_nothing_but_busybox():
-    archive, = DIST.glob(f"pvm-*-linux-{forms.MACHINE}.tar.gz")
+@pytest.fixture
+def archive():
+    found, = DIST.glob(f"pvm-*-linux-{forms.MACHINE}.tar.gz")
+    return found
+
+
+def test_archive_serves_a_host_with_nothing_but_busybox(archive):
     said = output_of("env", f"PVM_TEST_UID={NOBODY}", f"PVM_TEST_ARCHIVE={archive}", sys.executable,
                      "-B", "-m", "pytest", SOURCE / "tests/system/hosts/test_bare_host.py")
+    assert "skipped" not in said
+
+
+def test_archive_shows_the_users_software_and_directory_on_other_hosts(archive):
+    with tempfile.TemporaryDirectory(dir="/var/tmp") as build:
+        said = output_of(
+            "env", "-C", build, "unshare", "--mount", "sh", "-ec", STAGE_WITH_FUSE, archive,
+            "setpriv", f"--reuid={NOBODY}", f"--regid={NOBODY}", "--clear-groups", "env",
+            f"PVM_TEST_BUILD={build}", sys.executable, "-B", "-m", "pytest", "-pno:cacheprovider",
+            "-k", "each_others_changes or without_her_command",
+            SOURCE / "tests/system/mpi/test_share_folder.py",
+            SOURCE / "tests/system/software/test_users_software.py")
     assert "skipped" not in said
 
 

@@ -20,7 +20,8 @@ from forms import OPENSSL_WITH_VAES, openssl_in
 DIST = pathlib.Path(pvmtest.setting("DIST", str(SOURCE / "dist"))).resolve()
 OLD_CC = "/opt/compilers/bin/%s-conda-linux-gnu-gcc"
 OLD_ROOT = "/opt/compilers/%s-conda-linux-gnu/sysroot"
-PROGRAMS = "pvm pvm-run pvm_gstat pvmd pvmgetarch pvmgroups pvmgs pvmweb tracer trcsort".split()
+PROGRAMS = ("pvm pvm-fs pvm-run pvm_gstat pvmd pvmgetarch pvmgroups pvmgs pvmweb tracer "
+            "trcsort").split()
 GETENT = """#!/bin/sh
 case $* in
 "ahosts in-ldap") printf '127.0.0.7 STREAM in-ldap\\n127.0.0.7 DGRAM\\n::1 STREAM\\n' ;;
@@ -130,12 +131,12 @@ def test_openssl_for_x86_64_can_use_vaes(tree, daemon):
     assert openssl_in(sh(f"{tree}/{daemon} -t")) >= OPENSSL_WITH_VAES
 
 
-def test_sources_of_glibc_and_libmicrohttpd_unpack_in_the_versions_of_the_sbom(tree):
+def test_sources_under_the_lgpl_unpack_in_the_versions_of_the_sbom(tree):
     sh(f"tar xf {DIST}/pvm-*-lgpl-sources.tar")
     parts = {part["name"]: part["versionInfo"]
              for part in json.loads((tree / "SBOM.spdx.json").read_text())["packages"]
              if "pkg:deb/" in part["externalRefs"][0]["referenceLocator"]}
-    for name in "glibc", "libmicrohttpd":
+    for name in "fuse3", "glibc", "libmicrohttpd":
         sh(f"dpkg-source --skip-patches -x lgpl-sources/{name}_{parts[name]}.dsc {name}")
 
 
