@@ -83,7 +83,7 @@ if is_static
   add_project_arguments('-Dmap_init=base_map_init', language: 'c') # libedit.a has one too
   program_options += {
     'link_args': ['-static-pie', '-Wl,--gc-sections',
-                  '-Wl,--wrap=dlopen,--wrap=getaddrinfo,--wrap=getpwuid'],
+                  '-Wl,--wrap=dlopen,--wrap=getaddrinfo,--wrap=getpwuid,--wrap=getgrgid'],
     'link_whole': static_library('static_libc', 'src/common/system/linux/static_libc.c',
                                  c_args: ['-D_GNU_SOURCE', '-ffunction-sections'])}
 endif

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* names HOST UID: prints the host's addresses, then the user's name or "-". */
+/* names HOST ID: prints the host's addresses, then the names of that group and user, or "-". */
+#include <grp.h>
 #include <netdb.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -19,6 +20,8 @@ int main(int argc, char **argv)
                 printf("%s ", text);
         freeaddrinfo(list);
     }
+    const struct group *group = getgrgid((gid_t)atoi(argv[2]));
+    printf("%s ", group ? group->gr_name : "-");
     const struct passwd *user = getpwuid((uid_t)atoi(argv[2]));
     puts(user ? user->pw_name : "-");
     return 0;

@@ -26,6 +26,7 @@ GETENT = """#!/bin/sh
 case $* in
 "ahosts in-ldap") printf '127.0.0.7 STREAM in-ldap\\n127.0.0.7 DGRAM\\n::1 STREAM\\n' ;;
 "passwd 4711") echo ada:x:4711:4711::/:/bin/sh ;;
+"group 4711") echo lab:x:4711: ;;
 *) exit 2 ;;
 esac
 """
@@ -172,21 +173,22 @@ def test_aarch64_daemon_joins_and_serves_a_program_under_glibc_2_17(trees, tree)
 @pytest.fixture
 def names():
     sh(f"cc -D_GNU_SOURCE -static -o names {SOURCE}/tests/packaging/names.c "
-       f"{SOURCE}/src/common/system/linux/static_libc.c -Wl,--wrap=getaddrinfo,--wrap=getpwuid")
+       f"{SOURCE}/src/common/system/linux/static_libc.c "
+       "-Wl,--wrap=getaddrinfo,--wrap=getpwuid,--wrap=getgrgid")
 
 
-def test_static_programs_get_hosts_and_users_from_getent(names):
+def test_static_programs_get_hosts_users_and_groups_from_getent(names):
     sh("cat >getent; chmod +x getent", input=GETENT)
-    assert sh("PATH=. ./names in-ldap 4711") == "127.0.0.7 ::1 ada\n"
-    assert sh("PATH=. ./names fresh 4712") == "-\n"
-    assert sh("PATH=. ./names 127.0.0.9 0") == "127.0.0.9 root\n"
-    assert sh("./names fresh 0") == "127.0.1.1 root\n"
+    assert sh("PATH=. ./names in-ldap 4711") == "127.0.0.7 ::1 lab ada\n"
+    assert sh("PATH=. ./names fresh 4712") == "- -\n"
+    assert sh("PATH=. ./names 127.0.0.9 0") == "127.0.0.9 root root\n"
+    assert sh("./names fresh 0") == "127.0.1.1 root root\n"
 
 
 def test_without_getent_they_read_etc_hosts_and_load_no_module_of_the_system(names):
     said = sh("echo hosts: hesiod >nsswitch; PATH=/none /usr/bin/unshare -m /bin/sh -ec "
               "'/bin/mount --bind nsswitch /etc/nsswitch.conf; ./names fresh 4711'")
-    assert said == "127.0.1.1 -\n"
+    assert said == "127.0.1.1 - -\n"
 
 
 def test_installer_refuses_another_processor_and_a_folder_in_use_before_it_copies(trees, home):

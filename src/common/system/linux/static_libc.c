@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Linked into static programs only. The host's shared objects were made for another C library and
- * can crash such a program, so it loads none. It asks getent(1) for hosts and users instead, which
- * knows LDAP and mDNS too. Without getent it reads the files in /etc and asks DNS.
+ * can crash such a program, so it loads none. It asks getent(1) for hosts, users and groups instead,
+ * which knows LDAP and mDNS too. Without getent it reads the files in /etc and asks DNS.
  *
  * The linker's option --wrap sends all calls here, also those of libuv and OpenSSL. */
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <netdb.h>
 #include <nss.h>
 #include <pwd.h>
@@ -22,6 +23,8 @@ __typeof__(getaddrinfo) wrap_getaddrinfo __asm__("__wrap_getaddrinfo");
 __typeof__(getaddrinfo) real_getaddrinfo __asm__("__real_getaddrinfo");
 __typeof__(getpwuid) wrap_getpwuid __asm__("__wrap_getpwuid");
 __typeof__(getpwuid) real_getpwuid __asm__("__real_getpwuid");
+__typeof__(getgrgid) wrap_getgrgid __asm__("__wrap_getgrgid");
+__typeof__(getgrgid) real_getgrgid __asm__("__real_getgrgid");
 
 /* Replaces /etc/nsswitch.conf by the sources that are part of glibc. */
 __attribute__((constructor)) static void use_built_in_names(void)
@@ -103,17 +106,34 @@ int wrap_getaddrinfo(const char *name, const char *service, const struct addrinf
     return *list ? 0 : EAI_NONAME;
 }
 
+/* Returns a stream that reads getent's |answer|, or NULL. */
+static FILE *open_answer(const char *database, unsigned id, char answer[ANSWER_BYTES])
+{
+    char key[16];
+    snprintf(key, sizeof(key), "%u", id);
+    return getent(database, key, answer) == 0 ? fmemopen(answer, strlen(answer), "r") : NULL;
+}
+
 struct passwd *wrap_getpwuid(uid_t uid)
 {
-    char key[16], answer[ANSWER_BYTES];
+    char answer[ANSWER_BYTES];
     struct passwd *user = real_getpwuid(uid);
-    snprintf(key, sizeof(key), "%u", uid);
-    if (user || getent("passwd", key, answer) != 0)
-        return user;
-    FILE *stream = fmemopen(answer, strlen(answer), "r");
+    FILE *stream = user ? NULL : open_answer("passwd", uid, answer);
     if (!stream)
-        return NULL;
+        return user;
     user = fgetpwent(stream);
     fclose(stream);
     return user;
+}
+
+struct group *wrap_getgrgid(gid_t gid)
+{
+    char answer[ANSWER_BYTES];
+    struct group *group = real_getgrgid(gid);
+    FILE *stream = group ? NULL : open_answer("group", gid, answer);
+    if (!stream)
+        return group;
+    group = fgetgrent(stream);
+    fclose(stream);
+    return group;
 }
