@@ -152,6 +152,20 @@ static FILE *after_stream(struct call *call, FILE *stream)
     return follow_stream(stream, call->flags);
 }
 
+/* libstdc++ opens an fstream with fopen(), but writes it with write(), which we see. That matters
+ * for an input, since an fstream is open both ways by default. */
+static FILE *after_fopen(struct call *call, FILE *stream, const void *caller)
+{
+    const int saved_errno = errno;
+    const bool is_fstream = call->flags == O_RDWR && call->id && stream &&
+                            strstr(library_path_of(caller), "/libstdc++.so");
+    errno = saved_errno;
+    if (!is_fstream)
+        return after_stream(call, stream);
+    after_open(call, descriptor_of(stream));
+    return follow_stream(stream, O_RDONLY);
+}
+
 /* The name is known only afterwards, and was missing before. */
 static struct call note_temporary(enum call_kind kind, const char *path, int flags)
 {
@@ -202,7 +216,7 @@ static int after_temporary(const char *path, int fd)
     {                                                                                              \
         struct call call = before_open(AT_FDCWD, path, flags_of_stream(mode));                     \
         r_note_fopen(__builtin_return_address(0), call.id, mode);                                  \
-        return after_stream(&call, NEXT(fopen##size)(path, mode));                                 \
+        return after_fopen(&call, NEXT(fopen##size)(path, mode), __builtin_return_address(0));     \
     }                                                                                              \
     HOOK(FILE *, freopen##size, const char *path, const char *mode, FILE *stream)                  \
     {                                                                                              \

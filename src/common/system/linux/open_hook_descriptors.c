@@ -8,6 +8,7 @@
 #include "system/linux/open_library.h"
 #include "system/linux/open_tracks.h"
 
+#include <aio.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -44,8 +45,8 @@ static ssize_t after_write(int fd, ssize_t moved)
         return after(fd, NEXT(name) arguments);                                                    \
     }
 
-/* |size| is empty or 64. */
-#define TRANSFER_HOOKS(size)                                                                       \
+/* |size| is empty or 64, and |two| ends the name of a call's second version. */
+#define TRANSFER_HOOKS(size, two)                                                                  \
     TRANSFER_HOOK(pread##size, after_read, (fd, to, count, at), void *to, size_t count, off_t at)  \
     TRANSFER_HOOK(__pread##size##_chk, after_read, (fd, to, count, at, room), void *to,            \
                   size_t count, off_t at, size_t room)                                             \
@@ -55,13 +56,20 @@ static ssize_t after_write(int fd, ssize_t moved)
                   size_t count, off_t at)                                                          \
     TRANSFER_HOOK(pwritev##size, after_write, (fd, parts, count, at), const void *parts,           \
                   int count, off_t at)                                                             \
+    TRANSFER_HOOK(pwritev##size##two, after_write, (fd, parts, count, at, flags),                  \
+                  const void *parts, int count, off_t at, int flags)                               \
+    HOOK(int, aio_write##size, struct aiocb *request)                                              \
+    {                                                                                              \
+        tracks_streamed(library_own_view(), request->aio_fildes, false, true);                     \
+        return NEXT(aio_write##size)(request);                                                     \
+    }                                                                                              \
     HOOK(ssize_t, sendfile##size, int to, int from, void *at, size_t count)                        \
     {                                                                                              \
         return after_write(to, after_read(from, NEXT(sendfile##size)(to, from, at, count)));       \
     }
 
-TRANSFER_HOOKS()
-TRANSFER_HOOKS(64)
+TRANSFER_HOOKS(, 2)
+TRANSFER_HOOKS(64, v2)
 TRANSFER_HOOK(read, after_read, (fd, to, count), void *to, size_t count)
 TRANSFER_HOOK(__read_chk, after_read, (fd, to, count, room), void *to, size_t count, size_t room)
 TRANSFER_HOOK(readv, after_read, (fd, parts, count), const void *parts, int count)
@@ -75,6 +83,39 @@ HOOK(ssize_t, copy_file_range, int from, void *from_at, int to, void *to_at, siz
 {
     return after_write(
         to, after_read(from, NEXT(copy_file_range)(from, from_at, to, to_at, count, flags)));
+}
+
+HOOK(ssize_t, splice, int from, void *from_at, int to, void *to_at, size_t count, unsigned flags)
+{
+    return after_write(to, after_read(from, NEXT(splice)(from, from_at, to, to_at, count, flags)));
+}
+
+HOOK(int, vdprintf, int fd, const char *format, va_list rest)
+{
+    return (int)after_write(fd, NEXT(vdprintf)(fd, format, rest));
+}
+
+HOOK(int, __vdprintf_chk, int fd, int flag, const char *format, va_list rest)
+{
+    return (int)after_write(fd, NEXT(__vdprintf_chk)(fd, flag, format, rest));
+}
+
+HOOK(int, dprintf, int fd, const char *format, ...)
+{
+    va_list rest;
+    va_start(rest, format);
+    const int count = hook_vdprintf(fd, format, rest);
+    va_end(rest);
+    return count;
+}
+
+HOOK(int, __dprintf_chk, int fd, int flag, const char *format, ...)
+{
+    va_list rest;
+    va_start(rest, format);
+    const int count = hook___vdprintf_chk(fd, flag, format, rest);
+    va_end(rest);
+    return count;
 }
 
 /* ---- questions for a file's length ---- */
@@ -283,6 +324,16 @@ static bool may_map_privately(int protection, int flags, int fd)
         return after_change(fd, count > 0 ? CALL_RESIZE : CALL_EMPTY,                              \
                             count > 0 ? OPEN_OVERWRITES : OPEN_EMPTIES,                            \
                             NEXT(ftruncate##size)(fd, count));                                     \
+    }                                                                                              \
+    HOOK(int, fallocate##size, int fd, int mode, off_t at, off_t count)                            \
+    {                                                                                              \
+        return after_change(fd, CALL_RESIZE, OPEN_OVERWRITES,                                      \
+                            NEXT(fallocate##size)(fd, mode, at, count));                           \
+    }                                                                                              \
+    HOOK(int, posix_fallocate##size, int fd, off_t at, off_t count)                                \
+    {                                                                                              \
+        return after_change(fd, CALL_RESIZE, OPEN_OVERWRITES,                                      \
+                            NEXT(posix_fallocate##size)(fd, at, count));                           \
     }                                                                                              \
     HOOK(void *, mmap##size, void *wish, size_t count, int protection, int flags, int fd,          \
          off_t at)                                                                                 \
