@@ -119,9 +119,11 @@ enum folder_answer {
     FOLDER_APART = 'Y',   /* for a launcher's --named-only: a host that lacks some of her files */
     FOLDER_WRITTEN = 'J', /* from "judge": a host whose copy has changed */
     /* From "judge" and the end, with --checkpoints: a name that tasks have read, missed or listed
-     * as "DIRECTORY/."; one that they have changed; and how many tasks are fully watched. */
+     * as "DIRECTORY/."; one that they have changed, or all that is in it; the same if it was there
+     * before; and how many tasks are fully watched. */
     FOLDER_INPUT = 'Q',
     FOLDER_OUTPUT = 'Z',
+    FOLDER_OLD_OUTPUT = 'z',
     FOLDER_SEEN = 'K',
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */

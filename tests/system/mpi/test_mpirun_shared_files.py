@@ -123,6 +123,20 @@ def test_fortran_appends_by_seeking(vm, compilers):
     vm.sh(run("./steps 0:empty:log - '2:sh:./put append'"), status=1, err="log was emptied")
 
 
+def test_an_edit_is_no_write_of_the_ranks_that_had_the_file_open_both_ways(vm, compilers):
+    vm.write("job", """
+        #!/bin/sh
+        read line <>input; echo $line
+        [ $OMPI_COMM_WORLD_RANK = 1 ] || exit 0
+        until [ -e ~/edited ]; do sleep 0.01; done
+    """)
+    vm.sh("echo old >input")
+    child = vm.begin(run("./job"))
+    assert [child.stdout.readline() for _ in range(3)] == [b"old\n"] * 3
+    vm.sh("echo new | tee input ~/edited")
+    assert vm.end(child).err == ""
+
+
 @pytest.mark.full
 def test_an_edit_counts_only_if_the_ranks_get_different_versions(vm, compilers):
     def edit_during(steps):

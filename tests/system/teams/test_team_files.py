@@ -18,6 +18,9 @@ pytestmark = [pytest.mark.sanitize]
 PVM = "pvm --restart --checkpoint saved"
 ONE, TWO = f"{PVM} -np 1 ./team_files", f"{PVM} -np 2 ./team_files"
 TORN = "4 whole\n5 to"
+FSTREAM = """#include <fstream>
+             #include <iostream>
+             int main() { std::cout << (new std::fstream("deck"))->rdbuf(); }"""
 
 
 def lines(first=1, last=9, times=1):
@@ -86,8 +89,14 @@ def test_other_standard_input_is_refused(vm, source, is_other):
     ("cat deck", "echo 2 >deck", ":"),
     ("read line <>deck; echo $line", "echo 2 >deck", ":"),
     ("read line <>deck; echo $line", "echo 2 >deck", "read line <>deck"),
-    ("exec 3<>deck; cat <&3", "sed -i s/1/2/ deck", ":")])
+    ("exec 3<>deck; cat <&3", "sed -i s/1/2/ deck", ":"),
+    ("../fstream", "echo 2 >deck", ":")])
 def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader, editor, later):
+    if "fstream" in reader:
+        if not shutil.which("c++"):
+            pytest.skip("c++ is not installed")
+        vm.write("../fstream.cc", FSTREAM)
+        vm.sh("cd ..; c++ -o fstream fstream.cc")
     vm.sh("echo 1 >deck")
     script = (reader + "; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
               f"until [ -e ../edited ]; do sleep 0.05; done; {later}; kill -9 $$; }}")
@@ -98,11 +107,31 @@ def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader, e
 
 
 @pytest.mark.faults
-@pytest.mark.parametrize("writer", ["echo 2 >>deck", "echo 22 1<>deck", "expr 22 1<>deck"])
-def test_a_write_through_stdio_is_no_edit(vm, writer):
+@pytest.mark.parametrize("writer", [
+    "echo 2 >>deck", "echo 22 1<>deck", "expr 22 1<>deck",
+    *(f"{sys.executable} ../write.py {way}" for way in ("pwritev", "dprintf", "fallocate"))])
+def test_an_unusual_write_is_no_edit(vm, writer):
+    vm.write("../write.py", """
+        import ctypes, os, sys
+        fd = os.open("deck", os.O_RDWR)
+        {"pwritev": lambda: os.pwritev(fd, [b"222"], 0),
+         "dprintf": lambda: ctypes.CDLL(None).dprintf(fd, b"222"),
+         "fallocate": lambda: os.posix_fallocate(fd, 0, 3)}[sys.argv[1]]()
+    """)
     vm.sh("echo 1 >deck")
     vm.sh(reading(f'[ -e ../failed ] || {{ cat deck; bash -c "{writer}"; touch ../failed; '
                   "FAIL=5 ./team_files a series; kill -9 $$; }"), "1\n", err="from commit 1")
+
+
+@pytest.mark.faults
+def test_a_write_by_another_name_is_no_edit(vm):
+    vm.sh("""mkdir ../scratch old run1 run2; ln -s ../scratch out; ln -s run1 current
+             echo 1 | tee out/log out/gone ../far old/deck run1/deck real; echo 2 >run2/deck
+             ln real twin; ln -s ../far log""")
+    vm.sh(reading("[ -e ../failed ] || { cat out/* log old/deck current/deck twin >/dev/null; "
+                  "echo 2 | tee -a out/log log >>real; rm out/gone; mv old bak; "
+                  "ln -sfn run2 current; touch ../failed; FAIL=5 ./team_files a series; "
+                  "kill -9 $$; }"), err="from commit 1")
 
 
 @pytest.mark.faults

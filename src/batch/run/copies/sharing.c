@@ -563,29 +563,38 @@ static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags
     return !is_software;
 }
 
-/* Fortran and C++ open their input for writing too. */
-static bool is_edited_input(const struct path_use *use)
+static enum folder_answer kind_of_use(uint32_t flags)
 {
-    return use->place == 0 && use->flags & OPEN_HAS_READ && use->was_edited;
+    if (!(flags & OPEN_ANY_CHANGE))
+        return FOLDER_INPUT;
+    return flags & OPEN_EXISTED ? FOLDER_OLD_OUTPUT : FOLDER_OUTPUT;
 }
 
-/* The files behind a link have other names, so the link counts as a listing too. */
+/* The files behind a link have other names, so the link counts as a listing too. A link or a
+ * directory that has gone has taken its files along. */
+static bool covers_contents(uint32_t flags)
+{
+    if (!(flags & OPEN_ANY_CHANGE))
+        return flags & OPEN_WAS_LINK;
+    return flags & (OPEN_WAS_LINK | OPEN_WAS_DIRECTORY) &&
+           flags & (OPEN_HAS_REMOVED | OPEN_HAS_REPLACED);
+}
+
 static void answer_use(struct hub *hub, struct used_path *path)
 {
     enum { READS = OPEN_HAS_READ | OPEN_HAS_MISSED | OPEN_HAS_LISTED | OPEN_WAS_LINK };
     uint32_t flags = 0;
     ARRAY_EACH(use, path->uses, path->count)
-        flags |= is_edited_input(use) ? use->flags & ~(uint32_t)OPEN_ANY_CHANGE : use->flags;
-    const char kind = flags & OPEN_ANY_CHANGE ? FOLDER_OUTPUT : FOLDER_INPUT;
-    if (kind == path->told_use || !(flags & (READS | OPEN_ANY_CHANGE)))
+        flags |= use->flags;
+    const enum folder_answer kind = kind_of_use(flags);
+    if ((char)kind == path->told_use || !(flags & (READS | OPEN_ANY_CHANGE)))
         return;
-    path->told_use = kind;
+    path->told_use = (char)kind;
     if (kind == FOLDER_INPUT && !may_be_input(hub, path->name, flags))
         return;
-    hub_answer(hub, (enum folder_answer)kind, nullptr, path->name);
-    if (kind == FOLDER_INPUT && flags & OPEN_WAS_LINK)
-        hub_answer(hub, FOLDER_INPUT, nullptr,
-                   path_format((char[PATH_BYTES]){0}, "%s/.", path->name));
+    hub_answer(hub, kind, nullptr, path->name);
+    if (covers_contents(flags))
+        hub_answer(hub, kind, nullptr, path_format((char[PATH_BYTES]){0}, "%s/.", path->name));
 }
 
 void sharing_answer_uses(struct fleet *fleet)

@@ -12,7 +12,7 @@ void sharing_find(struct fleet *fleet, bool has_ended);
 void sharing_condemn(struct fleet *fleet, const char *name, const char *text);
 /* Answers the new verdicts with FOLDER_VERDICT. */
 void sharing_answer(struct fleet *fleet);
-/* Answers with the new FOLDER_INPUT and FOLDER_OUTPUT, and with FOLDER_SEEN. */
+/* Answers with the new inputs and outputs, and with FOLDER_SEEN. */
 void sharing_answer_uses(struct fleet *fleet);
 
 #endif

@@ -112,6 +112,15 @@ void usage_note_change(struct usage *usage, const char *name, uint32_t site, uin
     usage->has_news = true;
 }
 
+/* Fortran and C++ open their input for writing too. The user's edit of it is no task's change. */
+static void excuse_edit(struct path_use *use)
+{
+    if (use->place != 0 || !use->was_edited || !(use->flags & OPEN_HAS_READ))
+        return;
+    use->flags &= ~(uint32_t)(OPEN_ANY_CHANGE | OPEN_HAS_EMPTIED | OPEN_HAS_OVERWRITTEN);
+    use->moments[OPEN_CHANGED].tick = use->moments[OPEN_LAST_CHANGE].tick = 0;
+}
+
 void usage_take(struct usage *usage, const struct site_report *report, uint32_t place,
                 struct rd items)
 {
@@ -121,6 +130,7 @@ void usage_take(struct usage *usage, const struct site_report *report, uint32_t 
     for (enum report_item item; (item = site_report_take_item(report, &items, &name, &use, clocks));
          usage->has_news = true) {
         use.place = place;
+        excuse_edit(&use);
         if (item == REPORT_USE)
             replace_use(usage_path(usage, name), &use);
         else if (item == REPORT_STATE)

@@ -16,7 +16,7 @@ struct used_path {
     uint32_t suspected_site, suspected_tick;
     struct strbuf verdict;
     bool is_told;
-    char told_use; /* the last of FOLDER_INPUT and FOLDER_OUTPUT, or 0 */
+    char told_use; /* how sharing_answer_uses() has last named it, or 0 */
     char name[];
 };
 

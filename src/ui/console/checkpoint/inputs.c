@@ -121,6 +121,18 @@ void inputs_note_output(struct inputs *inputs, const char *name)
         file->state = INPUT_IS_OUTPUT;
 }
 
+void inputs_note_old_output(struct inputs *inputs, const char *name)
+{
+    if (!is_listing(name)) {
+        find_or_add(inputs, name)->state = INPUT_IS_OUTPUT;
+        return;
+    }
+    const size_t length = strlen(name) - strlen(".");
+    MAP_EACH(struct input_file, file, &inputs->files)
+        if (strncmp(file->name, name, length) == 0)
+            file->state = INPUT_IS_OUTPUT;
+}
+
 bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, uint64_t mtime_ns)
 {
     const struct input_file *file = find_file(inputs, name);
@@ -153,6 +165,38 @@ static bool has_changed_after(const char *name, uint64_t time_ns)
            (uint64_t)timespec_ns(status.st_ctim) > time_ns;
 }
 
+static bool has_changed(const struct input_file *file)
+{
+    return file->state == INPUT_CHANGED || file->state == INPUT_CHANGED_IN_RUN;
+}
+
+/* It is equal for all names of a file. A missing file is known by its directory and last name. */
+static uint64_t identity_of(const char *name)
+{
+    char directory[PATH_BYTES];
+    struct stat status;
+    const char *last = program_last_name(name);
+    if (stat(name, &status) == 0)
+        last = "";
+    else if (stat(path_format(directory, "%.*s.", (int)(last - name), name), &status) < 0)
+        return hash_text(HASH_BEGIN, name);
+    const uint64_t numbers[] = {status.st_dev, status.st_ino};
+    return hash_text(hash_bytes(HASH_BEGIN, numbers, sizeof(numbers)), last);
+}
+
+/* The job may have written a file by another name, because of a link. */
+static void excuse_other_names(struct inputs *inputs)
+{
+    struct map outputs = {0};
+    MAP_EACH(const struct input_file, file, &inputs->files)
+        if (file->state == INPUT_IS_OUTPUT)
+            set_add(&outputs, identity_of(file->name));
+    MAP_EACH(struct input_file, file, &inputs->files)
+        if (has_changed(file) && map_get(&outputs, identity_of(file->name)))
+            file->state = INPUT_IS_OUTPUT;
+    map_fini(&outputs);
+}
+
 void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
 {
     struct stat status;
@@ -170,6 +214,7 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
         if (is_there)
             take_status(file, &status);
     }
+    excuse_other_names(inputs);
 }
 
 /* An argument has named such a file. The records do not tell of it. */
@@ -196,7 +241,7 @@ enum relevance { IRRELEVANT, DOUBTFUL, RELEVANT };
 
 static enum relevance relevance_of(const struct inputs *inputs, const struct input_file *file)
 {
-    if (file->state != INPUT_CHANGED && file->state != INPUT_CHANGED_IN_RUN)
+    if (!has_changed(file))
         return IRRELEVANT;
     if (inputs->knows_uses && !is_outside(file))
         return is_used(inputs, file) ? RELEVANT : IRRELEVANT;

@@ -37,6 +37,9 @@ void inputs_read(struct inputs *inputs, struct rd *in);
 void inputs_add(struct inputs *inputs, const char *name, const struct stat *status, bool is_new);
 /* The job writes this file, so its changes are not named. */
 void inputs_note_output(struct inputs *inputs, const char *name);
+/* The same for one that was there before, and so may be known by another name. "DIRECTORY/." means
+ * all that was in there. */
+void inputs_note_old_output(struct inputs *inputs, const char *name);
 /* The job has read this file or found it missing. "DIRECTORY/." means all that is in there. */
 void inputs_note_use(struct inputs *inputs, const char *name);
 /* True if the file is an input, and had this size and time at the last start. */
