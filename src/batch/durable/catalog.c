@@ -27,6 +27,15 @@ struct rd catalog_values(const struct catalog *catalog, uint64_t number)
                    catalog->jobs[number - 1].values_end - start);
 }
 
+uint64_t catalog_find_last_failures(const struct catalog *catalog, size_t count)
+{
+    uint64_t number = catalog->count + 1;
+    for (uint64_t left = MIN_OF(catalog->failed_count, count); left > 0;)
+        if (catalog_job(catalog, --number)->state == CATALOG_FAILED)
+            left--;
+    return number;
+}
+
 bool catalog_result(const struct catalog *catalog, uint64_t number, struct journal_result *result)
 {
     const struct catalog_job *job = catalog_job(catalog, number);

@@ -105,6 +105,8 @@ struct rd catalog_values(const struct catalog *catalog, uint64_t number);
 /* False for a job that is open, and without |keeps_results|. |result| points into the catalog until
  * the next record. */
 bool catalog_result(const struct catalog *catalog, uint64_t number, struct journal_result *result);
+/* The number from which on at most |count| jobs have failed. It may be beyond the last job. */
+uint64_t catalog_find_last_failures(const struct catalog *catalog, size_t count);
 /* The verdict against the latest result of the job |number|, or NULL. If the job is open, that
  * result is discarded. */
 const struct rejection *catalog_rejection(const struct catalog *catalog, uint64_t number);

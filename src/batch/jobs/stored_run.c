@@ -141,7 +141,7 @@ void stored_run_tell_lines(struct strbuf *text, const char *margin, const struct
 void stored_run_tell_failures(struct strbuf *text, const struct run_report *report)
 {
     const size_t shown = MIN_OF(report->failures.count, FAILURES_SHOWN_MAX);
-    ARRAY_EACH(job, report->failures.items, shown) {
+    ARRAY_EACH(job, report->failures.items + (report->failures.count - shown), shown) {
         strbuf_addf(text, "job %" PRIu64 " failed%s%s (%s): %.200s\n", job->id,
                     *job->host ? " on " : "", job->host, job->status, job->command);
         stored_run_tell_lines(text, "    ", job);

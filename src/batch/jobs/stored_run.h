@@ -25,7 +25,7 @@ struct stored_run {
     const char *trouble; /* with the journal, or "" */
     const char *notes;   /* lines */
     struct run_report report;
-    struct run_job failures[RUN_FAILURES_MAX]; /* the items of its list: those with the first ids */
+    struct run_job failures[RUN_FAILURES_MAX]; /* the items of its list: those with the last ids */
 };
 
 enum { STORED_JOBS_MAX = 5000, STORED_CONTROLLERS_MAX = 100 };
@@ -53,7 +53,7 @@ bool stored_job_read(struct rd *in, struct run_job *job);
 const char *stored_run_read_word(struct rd *in);
 /* Appends the last few lines that a failed |job| has written, each behind |margin|. */
 void stored_run_tell_lines(struct strbuf *text, const char *margin, const struct run_job *job);
-/* Appends lines about the first failures of |report|. */
+/* Appends lines about the last failures of |report|. */
 void stored_run_tell_failures(struct strbuf *text, const struct run_report *report);
 
 #endif

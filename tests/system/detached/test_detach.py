@@ -2,6 +2,7 @@
 """pvm run --detach and its verbs, on hosts of this computer."""
 import json
 import os
+import re
 import resource
 import shutil
 import signal
@@ -78,6 +79,14 @@ def test_on_one_host_the_run_outlives_its_terminal_delivers_and_is_listed_until_
     desk.sh("pvm runs s remove", "", err="")
     assert not journals(desk)
     desk.sh("pvm runs s", status=1, err="no daemon")
+
+
+def test_an_ended_run_lists_its_last_failures(desk):
+    desk.sh(DETACH + "false ::: $(seq 103)")
+    said = desk.sh("pvm runs s wait", "", 101).err
+    assert re.findall(r"job (\d+) failed", said) == [str(job) for job in range(94, 104)]
+    expect_no_process(desk)
+    assert [job["job"] for job in as_json(desk, "s")["failures"]] == list(range(4, 104))
 
 
 def test_printed_output_is_kept_in_order_until_it_is_fetched_and_wait_counts_the_failures(desk):

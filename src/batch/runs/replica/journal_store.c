@@ -43,10 +43,7 @@ static void list_failures(struct journal_store *run)
     struct strbuf piece = {0};
     struct arena arena = {0};
     struct journal_result result;
-    uint64_t number = catalog->count + 1;
-    for (size_t count = 0; count < MIN_OF(catalog->failed_count, RUN_FAILURES_MAX);)
-        if (catalog_job(catalog, --number)->state == CATALOG_FAILED)
-            count++;
+    uint64_t number = catalog_find_last_failures(catalog, RUN_FAILURES_MAX);
     tally_clear_failures(tally);
     for (; number <= catalog->count; number++)
         if (catalog_job(catalog, number)->state == CATALOG_FAILED &&

@@ -79,7 +79,8 @@ static void list_failures(struct stored_run *run, const struct catalog *catalog,
     struct run_jobs *list = &run->report.failures;
     struct journal_result result;
     *list = (struct run_jobs){run->failures, 0};
-    for (uint64_t id = 1; id <= catalog->count && list->count < RUN_FAILURES_MAX; id++) {
+    for (uint64_t id = catalog_find_last_failures(catalog, RUN_FAILURES_MAX); id <= catalog->count;
+         id++) {
         if (catalog_job(catalog, id)->state != CATALOG_FAILED ||
             !catalog_result(catalog, id, &result))
             continue;
