@@ -282,6 +282,7 @@ void task_changed(struct task *task)
 void task_reuse(struct task *task)
 {
     drop_output(task);
+    task->seen.is_dismissed = false;
     task->seen.is_rank &= task->seen.ended_s < task->rank.since_s;
 }
 
@@ -292,7 +293,7 @@ void task_place(struct task *task, struct host *host)
     if (!task->host)
         model.ended_count--;
     task->end = NULL;
-    task->has_exit_status = task->seen.is_dismissed = false;
+    task->has_exit_status = false;
     replace_text(&task->seen.failure, NULL);
     task->host = host;
     list_move_back(&host->tasks, &task->link);

@@ -127,7 +127,8 @@ def test_an_abort_names_its_rank_code_and_output(web, page, mpirun):
     page.screenshot("mpi-abort")
     page.click("dismiss")
     web.until(lambda now: not now["problems"], "the dismissal")
-    page.see("#earlier", "MPI_Abort")
+    page.see("h1", "all well")
+    page.see("#earlier", r"MPI_Abort.*step \d+\n.*singular$")
 
 
 def test_an_abort_behind_a_script_has_the_output_from_before_pvmweb(web, mpirun):

@@ -115,7 +115,7 @@ def test_a_run_shows_its_progress_and_its_jobs_are_retried_and_cancelled(web, pa
 def test_failures_are_shown_whole_and_only_their_warning_is_dismissed(web, page):
     page.open(web)
     process = start_run(web, "sweep", r"""until [ -e go ]; do sleep 0.1; done
-        printf '\033[33mslow disk\033[0m\n' >&2; echo no model; exit 3""", "./simulate", ":::",
+        printf '\033[33mslow disk\033(B\033[m\n' >&2; echo no model; exit 3""", "./simulate", ":::",
                         *range(101))
     page.see("#runs", "sweep")
     (web.tmp / "go").touch()

@@ -115,6 +115,24 @@ def test_actions_answer_as_the_console_and_the_page_outlives_them(web):
     web.stop_serving()
 
 
+def test_a_dismissal_does_not_hide_the_next_machines_task_of_that_tid(web):
+    def fail():
+        tid, = web.spawn("/bin/false")
+        problem, = web.until(lambda now: now["problems"], "the failure")
+        web.json("/do", {"argv": ["dismiss", problem["key"]]})
+        web.until(lambda now: not now["problems"], "the dismissal")
+        return tid
+
+    web.serve()
+    first = fail()
+    web.json("/do", HALT)
+    web.wait_for_master()
+    web.until(lambda now: now["over"], "the end of the machine")
+    web.start()
+    web.until(lambda now: not now["over"], "the next machine")
+    assert fail() == first
+
+
 def write_opener(web):
     write(web.tmp / "xdg-open", '#!/bin/sh\necho "$1" > new && mv new opened\n')
     web.env.update(DISPLAY=":9", PATH=f"{web.tmp}:{web.env['PATH']}")

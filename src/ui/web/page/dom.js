@@ -10,7 +10,7 @@ export const byId = (/** @type {string} */ id) =>
  * other control characters visible, also those that reorder text.
  * @param {string} line */
 export function visible(line) {
-  const plain = line.slice(0, LINE_CHARACTERS_MAX).replace(/(\p{Cc}|\\x1b)\[[\d;:]*[mK]/giu,
+  const plain = line.slice(0, LINE_CHARACTERS_MAX).replace(/(\p{Cc}|\\x1b)(?:\[[\d;:]*[mK]|\(B)/giu,
     (code, first) => first === "\x1b" || first.length > 1 ? "" : code);
   return plain.replace(/[\p{Cc}\p{Bidi_Control}]/gu, character => {
     const code = character.charCodeAt(0);
@@ -85,7 +85,7 @@ export function update(parent, wanted) {
       if (fresh.style.length) old.style.cssText = fresh.style.cssText;
     }
     if (fresh.children.length) update(old, [...fresh.children]);
-    else setText(old, fresh.textContent || "");
+    else if (old.textContent !== fresh.textContent) old.textContent = fresh.textContent;
   });
   while (parent.children.length > wanted.length) parent.children[wanted.length].remove();
 }

@@ -4,8 +4,8 @@ import {button, byId, bytes, colour, counted, element, groupBy, meter, number, p
   update} from "./dom.js";
 import {openJob, openPanel} from "./panel.js";
 import {drawRuns} from "./runs.js";
-import {ago, describe, describeJob, filteredTasks, labelOf, liveRuns, matches, programOf, redraw,
-  shownHosts, stateOf, store} from "./store.js";
+import {ago, describe, describeJob, filteredTasks, isHelper, labelOf, liveRuns, matches, programOf,
+  redraw, shownHosts, stateOf, store} from "./store.js";
 
 const CELLS_MAX = 10000, LISTED_MAX = 12, MAP_WIDTH_MIN = 700, NAMED_TASKS_MAX = 200;
 const JOBS_LISTED_MAX = 6;
@@ -24,7 +24,6 @@ const LOOKS = {
   "unknown": ["grey", DASH],
 };
 
-const HELPERS = ["pvm run", "pvm-run", "pvm-fs"];
 const WELL = ["computes", "in PVM", "waits", "starting"];
 
 /** @type {Map<string, Box>} */
@@ -37,8 +36,7 @@ const patterns = new Map();
  * @param {Task} task */
 function isShown(task) {
   if (task.end) return task.end !== "ended" && !task.dismissed && !task.run;
-  const isHelper = HELPERS.includes(programOf(task)) || store.launchers.has(task.task);
-  return !isHelper || !WELL.includes(stateOf(task));
+  return !isHelper(task) || !WELL.includes(stateOf(task));
 }
 
 /** @param {string} host */

@@ -94,6 +94,8 @@ export const stateOf = (/** @type {Task} */ task) =>
   task.end || (store.deadlocked.has(task.task) ? "deadlocked" : task.state || "unknown");
 export const programOf = (/** @type {Task} */ task) =>
   task.name.slice(task.name.lastIndexOf("/") + 1);
+export const isHelper = (/** @type {Task} */ task) =>
+  ["pvm run", "pvm-run", "pvm-fs"].includes(programOf(task)) || store.launchers.has(task.task);
 export const cpuOf = (/** @type {Task} */ task) =>
   task.cpu || (task.user || 0) + (task.system || 0);
 /** As `pvm mpirun` names it; "" for other tasks.

@@ -4,7 +4,7 @@ import {messages, rowOf, rows} from "./calls.js";
 import {button, byId, colour, counted, duration, element, number, penFor, setText, update, visible}
   from "./dom.js";
 import {openPanel} from "./panel.js";
-import {byRank, describe, filteredTasks, programOf, rankName, request, stateOf, store}
+import {byRank, describe, filteredTasks, isHelper, programOf, rankName, request, stateOf, store}
   from "./store.js";
 
 const ROWS_MAX = 32, BARS_MAX = 5000, ARROWS_MAX = 2000, FITTED_CALLS = 14;
@@ -41,7 +41,7 @@ function choose() {
   const rank = (/** @type {Task} */ task) =>
     store.pinned.has(task.task) ? 3 : task.end ? 0 : rows.has(task.id) ? 2 : 1;
   return filteredTasks().filter(task => rows.has(task.id) || (!task.end && task.enrolled !== 0))
-    .filter(task => !store.launchers.has(task.task) || store.pinned.has(task.task))
+    .filter(task => !isHelper(task) || store.pinned.has(task.task))
     .sort((a, b) => rank(b) - rank(a) || (b.messages || 0) - (a.messages || 0))
     .slice(0, ROWS_MAX).sort(byRank);
 }
