@@ -143,6 +143,7 @@ def test_a_retry_does_not_count_the_ranks_without_a_missing_host(vm, servers):
 
 @pytest.mark.full
 def test_servers_that_share_the_directory_need_no_copy(vm, servers):
+    """The job has read a file in north's home, which south lacks."""
     (vm.home / "login").write_text(fakessh.script(shared=[vm.folder], has_own_name=True))
     vm.sh(f"{DETACH} {JOB}")
     pvmtest.wait_until((vm.folder / "state/pvm.checkpoint").exists, "a checkpoint", 60)
@@ -218,7 +219,8 @@ def test_a_silent_command_is_not_run_again_until_the_user_resumes_it(vm, servers
         echo "start ${PVM_RESUMED:-0}" >>~/starts
         [ -n "$PVM_RESUMED" ] || exec sleep 600
     """)
-    vm.sh("pvm mpirun --detach --name sim --restart --host north,south,west -n 1 ./job")
+    vm.sh("pvm mpirun --detach --name sim --restart --host north,south,west --per-host starts "
+          "-n 1 ./job")
     starts = servers["north"].home / "starts"
     pvmtest.wait_until(starts.exists, "the rank runs", 60)
     await_launch_record(servers["south"])

@@ -155,13 +155,22 @@ static bool is_same(const struct input_file *file, const struct stat *status)
     return file->mtime_ns == (uint64_t)timespec_ns(status->st_mtim);
 }
 
+static bool is_outside(const struct input_file *file)
+{
+    return *file->name == '/' || str_has_prefix(file->name, "../");
+}
+
+static const char *directory_of(const char *name, char directory[PATH_BYTES])
+{
+    return path_format(directory, "%.*s.", (int)(program_last_name(name) - name), name);
+}
+
 /* A file that has gone cannot tell when, but its folder may. */
 static bool has_changed_after(const char *name, uint64_t time_ns)
 {
     char folder[PATH_BYTES];
     struct stat status;
-    path_format(folder, "%.*s.", (int)(program_last_name(name) - name), name);
-    return (stat(name, &status) == 0 || stat(folder, &status) == 0) &&
+    return (stat(name, &status) == 0 || stat(directory_of(name, folder), &status) == 0) &&
            (uint64_t)timespec_ns(status.st_ctim) > time_ns;
 }
 
@@ -178,7 +187,7 @@ static uint64_t identity_of(const char *name)
     const char *last = program_last_name(name);
     if (stat(name, &status) == 0)
         last = "";
-    else if (stat(path_format(directory, "%.*s.", (int)(last - name), name), &status) < 0)
+    else if (stat(directory_of(name, directory), &status) < 0)
         return hash_text(HASH_BEGIN, name);
     const uint64_t numbers[] = {status.st_dev, status.st_ino};
     return hash_text(hash_bytes(HASH_BEGIN, numbers, sizeof(numbers)), last);
@@ -197,10 +206,14 @@ static void excuse_other_names(struct inputs *inputs)
     map_fini(&outputs);
 }
 
-void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
+void inputs_compare(struct inputs *inputs, uint64_t ended_ns, bool may_have_moved)
 {
+    char directory[PATH_BYTES];
     struct stat status;
     MAP_EACH(struct input_file, file, &inputs->files) {
+        if (may_have_moved && is_outside(file) &&
+            stat(directory_of(file->name, directory), &status) < 0)
+            continue;
         const bool is_there = stat(file->name, &status) == 0;
         /* A job may have made a file that it had missed. */
         if (file->state == INPUT_SAME && is_there && file->length + file->mtime_ns == 0 &&
@@ -215,12 +228,6 @@ void inputs_compare(struct inputs *inputs, uint64_t ended_ns)
             take_status(file, &status);
     }
     excuse_other_names(inputs);
-}
-
-/* An argument has named such a file. The records do not tell of it. */
-static bool is_outside(const struct input_file *file)
-{
-    return *file->name == '/' || str_has_prefix(file->name, "../");
 }
 
 /* A listing of the top directory makes only its new files inputs. */
@@ -243,7 +250,7 @@ static enum relevance relevance_of(const struct inputs *inputs, const struct inp
 {
     if (!has_changed(file))
         return IRRELEVANT;
-    if (inputs->knows_uses && !is_outside(file))
+    if (inputs->knows_uses && !is_outside(file)) /* the records do not tell of all such files */
         return is_used(inputs, file) ? RELEVANT : IRRELEVANT;
     return file->is_used || (file->state == INPUT_CHANGED && !file->is_new) ? RELEVANT : DOUBTFUL;
 }

@@ -47,8 +47,9 @@ bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, 
 /* True if the file is known, and is as at the first start. */
 bool inputs_is_same(const struct inputs *inputs, const char *name, const struct stat *status);
 
-/* Looks for changed files. The job has changed none after |ended_ns|, since 1970. */
-void inputs_compare(struct inputs *inputs, uint64_t ended_ns);
+/* Looks for changed files. The job has changed none after |ended_ns|, since 1970. If it
+ * |may_have_moved| to another host, a missing directory outside its own was the earlier host's. */
+void inputs_compare(struct inputs *inputs, uint64_t ended_ns, bool may_have_moved);
 /* Takes the next bytes of standard input, or with |length| 0 its end. Returns true if they are the
  * first that differ from the stored ones. */
 bool inputs_take_stream(struct inputs *inputs, const void *bytes, size_t length);

@@ -332,7 +332,7 @@ static bool review_files(struct job_files *files, bool takes_inputs, uint64_t en
                               .commit_ns = files->resumed.commit_ns,
                               .ended_ns = ended_ns};
     if (files->resumed.commit)
-        inputs_compare(&files->inputs, ended_ns);
+        inputs_compare(&files->inputs, ended_ns, is_continued);
     if (!search_files(files->folder, files->arguments, review_file, review) &&
         files->resumed.commit && !files->inputs.knows_uses)
         out_explain("warning: only the first %d files of this directory are compared with the "
