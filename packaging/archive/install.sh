@@ -55,7 +55,7 @@ copy() {
     rm -rf "$new"
     cp -RP "$here" "$new" ||
         die "cannot copy $(du -sk "$here" | cut -f1) KiB to $target; make room, or name another" \
-            folder
+            directory
     (cd "$new" && find . -depth ! -name '.*' >$list)
     grep -vxFf "$new/$list" "$target/$list" | remove
     mv "$new/$list" "$target/$list"
