@@ -11,7 +11,9 @@ HEAD = """
     def rate():
         import params
         return params.RATE
-    def save(value): pathlib.Path("params.py").write_text(f"RATE = {value}")
+    def save(value):  # a new worker may be importing it
+        pathlib.Path("saved").write_text(f"RATE = {value}")
+        os.replace("saved", "params.py")
 """
 HOOKS = """
     import sys

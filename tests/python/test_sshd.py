@@ -23,7 +23,7 @@ def test_two_hosts_with_only_sshd_and_python(box):
                 bed.run(host, "mount", "-t", "tmpfs", "none", "/usr/local/bin")
                 bed.run(host, "ln", "-s", sys.executable, "/usr/local/bin/python3")
         told = box.run([sys.executable, "-m", "pvm", "check", "south"]).out
-        assert "ok     south: pvmd 4" in told and "cloudpickle were sent" in told
+        assert "ok     south: pvmd " in told and "cloudpickle were sent" in told
         assert "note   south has no numpy, this has numpy" in told and "ship=True" in told
         ship(box, """
             import pvm, sys

@@ -149,7 +149,8 @@ def test_jobs_here_and_on_servers_that_return_one_name_each_keep_their_file(user
 
 @pytest.mark.full
 def test_the_start_says_that_only_the_laptop_can_run_the_jobs_or_no_host(user):
-    said = user.sh("pvm run --detach --name here -S :,north env OUT=$PWD sleep ::: 600")
+    user.bed.run("north", "mount", "--bind", "/dev/null", "/usr/bin/tail")
+    said = user.sh("pvm run --detach --name here -S :,north tail -f ::: /dev/null")
     assert "only laptop can run" in said
     user.sh("pvm runs here remove --force")
     user.site.expect_empty(*HOSTS)

@@ -127,13 +127,18 @@ def test_a_shortage_does_not_leave_the_calls_to_a_broken_host(vm, hosts):
     Colleague(hosts.make("south"), gpus=1)
     vm.start().sh("pvm add north south")
     done = vm.python(script("""
+        import io, logging
+        logging.basicConfig(stream=(log := io.StringIO()))
         def work(_):
             assert where() == "north0"
+        failures = 0
         with pvm.Executor(gpus=1) as pool:
-            calls = [pool.submit(work, number) for number in range(40)]
-            print(len([call for call in calls if call.exception()]))
+            while failures < 20 and "south gets no calls" not in log.getvalue():
+                calls = [pool.submit(work, number) for number in range(40)]
+                failures += len([call for call in calls if call.exception()])
+        print(failures)
     """))
-    assert int(done.out) < 20 and "south gets no calls" in done.err
+    assert int(done.out) < 20
 
 
 @pytest.mark.full

@@ -98,8 +98,9 @@ def test_the_nodes_of_a_host_get_the_data_once(user):
     pvmtest.give(profile)
     user.machine.start()
     user.machine.add("south")
-    job = "touch ~/node$PVM_NODE; until [ $(ls ~/node* | wc -l) = 4 ]; do sleep 0.1; done"
-    assert user.cost_of(f"{RUN} '{job}; cksum data >{{}}' ::: sum b c d") < 22 * MB
+    job = ("touch ~/node$PVM_NODE; for n in 0 1 2 3; do "
+           "until [ -e ~/node$n ]; do sleep 0.1; done; done; cksum data >{}")
+    assert user.cost_of(f"{RUN} --per-host 'node*' '{job}' ::: sum b c d") < 22 * MB
 
 
 def test_a_transfer_goes_on_after_a_cut_link(user):

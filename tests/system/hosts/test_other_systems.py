@@ -202,7 +202,8 @@ def test_a_debugger_follows_programs_with_and_without_sent_libraries(vm, old):
     lack_libuv(old)
     vm.write("plain.c", "int main(int argc, char **argv) { return argc; }")
     vm.write("job", "#!/bin/sh\ngdb -batch -ex 'break main' -ex 'run a' -ex 'print argc' ./$1")
-    done = vm.sh(f"cc -g plain.c -o plain; cc -g m.c -o m -luv; {THERE} ./job ::: plain m")
+    build = "cc -g -fdebug-prefix-map=$PWD=."  # gdb reads the source
+    done = vm.sh(f"{build} plain.c -o plain; {build} m.c -o m -luv; {THERE} ./job ::: plain m")
     assert done.out.count("$1 = 2\n") == 2, done
 
 

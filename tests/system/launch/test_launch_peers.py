@@ -18,7 +18,7 @@ from pvmtest import STEP_LIMIT_S, Machine, give, wait_until
 pytestmark = [pytest.mark.full, pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(280)]
 
 MPIRUN = "mpirun.mpich"
-OF_PVM = (r"variable:PVM.*",)
+OF_PVM = (r"variable:PVM.*", "variable:ASAN_OPTIONS")
 OF_SRUN = ("nice", "descriptor:0", r"variable:(FI_OFI|SRUN)_.*",
            r"variable:SLURM_(STEP.*|CPU_BIND.*|SRUN_.*|TASK_PID|GTIDS|NODEID|DISTRIBUTION|WHOLE)",
            r"variable:SLURM_(JOB_NAME|PRIO_PROCESS|UMASK)")

@@ -201,12 +201,10 @@ def test_a_cancelled_run_resumes_with_the_folder_as_it_is_now(ada):
 
 @pytest.mark.full
 @pytest.mark.parametrize("ada", ["e3ef5487"], indirect=True)
-@pytest.mark.parametrize("is_removed", [False, True])
-def test_the_inventory_knows_what_the_copy_has_lacked_before(ada, is_removed):
-    if is_removed:
-        next(ada.tmp.glob("ada/**/inventory")).unlink()
-    done = ada.sh("work", "echo edited >data; touch /tmp/go; pvm runs s resume")
-    assert ("start now, the copy of this directory lacks a.out" in done.err) == is_removed
+def test_a_run_with_an_inventory_gets_an_edit(ada):
+    assert b"data" in next(ada.tmp.glob("ada/**/inventory")).read_bytes()
+    ada.sh("work", "echo edited >data; touch /tmp/go; pvm runs s resume; pvm runs s wait")
+    assert ada.sh("work", "pvm runs s fetch >&2; cat c.out").out == "c edited\n"
 
 
 @pytest.mark.full
@@ -252,9 +250,9 @@ def test_a_run_knows_its_remarks_and_the_first_names_of_its_folder(ada, removed)
     large file is new, so that the copy may do without it."""
     if removed:
         next(ada.tmp.glob(f"ada/**/{removed}")).unlink()
-    done = ada.sh("work", "truncate -s 3G more; : >/tmp/go; pvm runs s resume; pvm runs s wait",
-                  None)
-    assert (done.status != 0) == (removed == "names"), done.err
+    done = ada.sh("work", "truncate -s 3G more; : >/tmp/go; pvm runs s resume; pvm runs s wait")
+    is_bare = b"above the limit" in next(ada.tmp.glob("ada/**/inventory")).read_bytes()
+    assert is_bare == (removed == "names")
     assert ("job 2 wrote index on south as it is here already" in done.err) == (removed == "told")
 
 

@@ -228,8 +228,8 @@ def test_under_drawn_kills_each_result_comes_once_and_in_order(desk):
 
 def lose_this_computer(desk, bed):
     """All of north dies unannounced, and resumes while south's daemon still waits for it."""
-    line = ("pvm run -S south --no-local -j1 --log l --resume ::: 'echo a' "
-            "'[ -e on ] || (: >on; sleep 600); echo b' >>o")
+    line = ("pvm run -S south --no-local -j1 --log l --resume --per-host on ::: 'echo a' "
+            "'[ -e ~/on ] || (: >~/on; sleep 600); echo b' >>o")
     run = desk.popen(["bash", "-c", line])
     desk.wait_for(bed.home("south") / "on")
     pvmtest.wait_until(lambda: (bed.home("north") / "o").read_text(), "the first result is stored")
@@ -254,8 +254,8 @@ def test_files_travel_to_hosts_by_ssh_and_the_own_daemon_may_be_lost(desk):
             echo 'tr `cat rule` <"$1" >"$2"' >shout; chmod +x shout""")
         desk.sh("cd; PVM_COPY=0 pvm run ./shout ::: rule ::: r; cat r", "A-Z A-Z\n")
         said = desk.sh("cd; pvm run --no-local ./absent ::: 1", "", 255).err
-        assert re.search(r"south(, east)? gets? no jobs: there is no program \./absent; "
-                         "install it there, or send it", said), said
+        assert re.search(r"south(, east)? gets? no jobs: .* has no program \./absent; "
+                         "check its name", said), said
         desk.sh("cd ~/in; PVM_COPY=0 pvm run --no-local echo ::: 1", "", 255,
                 "there is no directory %s/in" % sshbed.HOME)
         desk.sh("cd ~/in; pvm run --no-local echo ::: 1", "1\n", 0, "")
