@@ -4,10 +4,10 @@ and the BSDs have too. It names no file in /proc or /sys."""
 import re
 import subprocess
 
-HEADERS = """arpa/inet assert ctype dirent dlfcn errno fcntl fnmatch ftw glob grp inttypes langinfo
-libgen locale math net/if netdb netinet/in poll pthread pwd regex sched setjmp signal spawn stdio
-stdlib string strings sys/mman sys/resource sys/select sys/socket sys/stat sys/statvfs sys/time
-sys/uio sys/utsname sys/wait termios time unistd wchar wctype""".split()
+HEADERS = """arpa/inet assert ctype dirent dlfcn errno fcntl fenv fnmatch ftw glob grp inttypes
+langinfo libgen locale math net/if netdb netinet/in poll pthread pwd regex sched setjmp signal spawn
+stdio stdlib string strings sys/mman sys/resource sys/select sys/socket sys/stat sys/statvfs
+sys/time sys/uio sys/utsname sys/wait termios time unistd wchar wctype""".split()
 COMMON = set("""dladdr dlinfo environ flock freeifaddrs getentropy getifaddrs getloadavg ioctl
 memmem strsep usleep wait4""".split())
 # Users type these paths, or are told of them: src/common/system/paths.h.

@@ -94,7 +94,7 @@ int file_make_parents(const char *path, mode_t mode)
 uint64_t file_birth_us(const char *path, const struct stat *status)
 {
     int64_t birth_ns = timespec_ns(status->st_ctim);
-#ifdef STATX_BTIME
+#if defined(PLATFORM_LINUX) && defined(STATX_BTIME)
     struct statx more;
     if (statx(AT_FDCWD, path, 0, STATX_BTIME, &more) == 0 && more.stx_mask & STATX_BTIME)
         birth_ns = timespec_ns((struct timespec){more.stx_btime.tv_sec, more.stx_btime.tv_nsec});
