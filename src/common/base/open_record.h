@@ -52,6 +52,7 @@ enum open_gap {
     OPEN_GAP_NO_MEMORY,   /* the program cannot map it: `ulimit -v` */
     OPEN_GAP_TOO_MANY,    /* the record has reached its greatest size */
     OPEN_GAP_REMOVED,     /* somebody has removed the record's file */
+    OPEN_GAP_NO_SYSTEM,   /* it is not 64-bit Linux */
     OPEN_GAPS
 };
 

@@ -10,7 +10,11 @@ import oracle
 # Lines with these words need something of Linux.
 ONLY_LINUX = {"RUN -n 1 echo <n": "shows the input of the calling shell",
               "RUN -n1 echo <<<": "shows the input of the calling shell",
-              "'head -c1; >m; cat'": "lets a worker read the files of another process"}
+              "'head -c1; >m; cat'": "lets a worker read the files of another process",
+              "truncate -s 300M": "tells the holes of a file",
+              **dict.fromkeys(["echo old >all; RUN --return", "echo 0 >all; RUN", "echo 1 >>n; :",
+                               "RUN --transfer cp {} {}.o ::: $PWD/f", "echo k=1 >../bin/k",
+                               "RUN --bf f ls ::: ."], "has a recorder")}
 
 
 def table(names, rows):
@@ -18,10 +22,14 @@ def table(names, rows):
     return pytest.mark.parametrize(names, rows, ids=[row[0].splitlines()[0] for row in rows])
 
 
-def ours(desk, line, *expected):
+def require_system_of(line, build):
     for words, need in ONLY_LINUX.items():
-        if words in line and not desk.build.is_linux():
+        if words in line and not build.is_linux():
             pytest.skip("only Linux " + need)
+
+
+def ours(desk, line, *expected):
+    require_system_of(line, desk.build)
     desk.sh(line.replace("RUN", "pvm run -k"), *expected)
 
 

@@ -7,7 +7,7 @@ import pytest
 import fakessh
 from computers import Hosts
 from desk import Desk
-from run_lines import table
+from run_lines import require_system_of, table
 
 pytestmark = [pytest.mark.generic, pytest.mark.seconds(15)]
 
@@ -149,6 +149,7 @@ def common_desk(build):
 
 @table("line, out, status, err", LINES)
 def test_line(corner, line, out, status, err):
+    require_system_of(line, corner.build)
     if err == "Permission denied" and os.geteuid() == 0:
         pytest.skip("root may write any file")
     corner.sh(PRELUDE + line.replace("RUN", "pvm run -kj1 --only-hosts -S north"), out, status, err)

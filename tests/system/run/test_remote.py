@@ -8,7 +8,7 @@ import pytest
 import pvmtest
 import sshbed
 from desk import Desk
-from run_lines import table
+from run_lines import require_system_of, table
 
 pytestmark = [pytest.mark.root, pytest.mark.generic, pytest.mark.seconds(25)]
 
@@ -112,6 +112,7 @@ class TestWithSouthAdded:
 
     @table("line, out, status, err", LINES)
     def test_line(self, desk, bed, line, out, status, err):
+        require_system_of(line, desk.build)
         line = line.replace("SHARED", bed.shared[0]).replace("RUN", "pvm run -k --no-local")
         desk.sh("cd $(mktemp -d ~/w/XXXXXX); " + line.replace("EDIT", EDIT), out, status, err)
 

@@ -16,3 +16,9 @@ def test_a_host_that_cannot_be_watched_is_refused(vm, hosts, line):
     else:
         assert done.status and "PVM_UNWATCHED=1" in done.err, done
         vm.sh(f"PVM_UNWATCHED=1 {line}", "7\n")
+
+
+def test_tasks_on_accepted_hosts_may_write_their_own_files(vm, hosts):
+    hosts.make("north")
+    vm.sh("PVM_UNWATCHED=1 pvm -S 1/localhost,1/north --copy-folder -np 2 "
+          "sh -c 'echo $PVM_INDEX >$PVM_INDEX.out' && cat *.out", "0\n1\n")

@@ -10,6 +10,7 @@
 #include "base/program.h"
 #include "os/clock.h"
 #include "os/inventory.h"
+#include "settings/settings.h"
 #include "run/copies/verdicts.h"
 #include "run/options/per_host.h"
 #include "run/util/tree.h"
@@ -65,13 +66,15 @@ static bool has_unwatched_tasks(const struct fleet *fleet)
     return count < hub->started_count;
 }
 
-/* Appends why the uses of |site| are not all known, if that is so. */
+/* Appends why the uses of |site| are not all known, unless they are or the user accepts that. */
 static bool explain_gap(const struct fleet *fleet, uint32_t site, struct strbuf *text)
 {
     const struct site_report *report = fleet_report_of(fleet, site);
+    const bool is_accepted = report->gap == OPEN_GAP_NO_SYSTEM &&
+                             settings_is_on(SETTING_PVM_UNWATCHED);
     if (site == 0 && has_unwatched_tasks(fleet))
         text_addf(text, "they started before a host or node without your directory was known");
-    else if (report->task_count > 0 && report->gap)
+    else if (report->task_count > 0 && report->gap && !is_accepted)
         watch_explain_gap(report->gap, report->gap_program, text);
     return text->length > 0;
 }

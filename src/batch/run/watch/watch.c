@@ -287,7 +287,7 @@ void watch_explain_gap(uint32_t gap, const char *program, struct strbuf *text)
         [OPEN_GAP_NO_MEMORY] = "had no memory for the record of its files, as with `ulimit -v`",
         [OPEN_GAP_TOO_MANY] = "used more files than the record can hold",
         [OPEN_GAP_REMOVED] = "was the record of the files that are used, and has been removed"};
-    if (!watch_is_supported()) {
+    if (gap == OPEN_GAP_NO_SYSTEM) {
         text_addf(text, "only 64-bit Linux has a recorder (PVM_UNWATCHED=1 accepts such hosts)");
         return;
     }

@@ -30,7 +30,7 @@ struct watch_plan {
 };
 
 /* False on systems without a recorder. A record there stays empty, and watch_attach() gives it
- * OPEN_GAP_NO_RECORDER. */
+ * OPEN_GAP_NO_SYSTEM. */
 bool watch_is_supported(void);
 
 /* Later records name the recorder of another installation, which the programs will see: its pvm-run

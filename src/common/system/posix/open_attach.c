@@ -7,7 +7,7 @@ const bool open_hook_exists = false;
 void *open_hook_attach(struct open_record *record, const char *record_path, const char *directory,
                        struct open_start *start)
 {
-    open_record_note_gap(record, OPEN_GAP_NO_RECORDER, start->path);
+    open_record_note_gap(record, OPEN_GAP_NO_SYSTEM, start->path);
     return nullptr;
 }
 
