@@ -127,6 +127,19 @@ static void note_entry(void *has_entries, const char *path, const char *name,
     *(bool *)has_entries = true;
 }
 
+/* A static program has loaded no library, and finds those of its installation in ../lib. */
+static bool find_own_libraries(char directory[PATH_BYTES])
+{
+    char program[PATH_BYTES], beside[PATH_BYTES];
+    const char *library = self_library(pvm_version());
+    if (library && realpath(library, directory)) {
+        leave_last(directory);
+        return true;
+    }
+    return self_program(program, sizeof(program)) &&
+           realpath(path_format(beside, "%s/../lib", leave_last(program)), directory);
+}
+
 /* Under her C library, only her own build of PVM is sure to load. */
 static void add_system(struct maker *maker)
 {
@@ -138,9 +151,8 @@ static void add_system(struct maker *maker)
         add_root(maker, SOFTWARE_SYSTEM_ROOT, "/opt");
     for (const char *const *name = NAMES("/bin", "/sbin", "/lib", "/lib64"); *name; name++)
         add_system_root(maker, *name);
-    const char *library = self_library(pvm_version());
-    if (library && realpath(library, path)) {
-        software_offer_add(maker->text, SOFTWARE_PVM_LIBRARIES, leave_last(path));
+    if (find_own_libraries(path)) {
+        software_offer_add(maker->text, SOFTWARE_PVM_LIBRARIES, path);
         add_system_root(maker, path);
     }
     if (self_program(path, sizeof(path))) {
