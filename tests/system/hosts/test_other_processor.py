@@ -169,7 +169,8 @@ def test_the_fitting_build_runs_however_the_program_is_named(vm, joined):
     vm.sh(remedy_in(vm.sh("./sim pi", status=1).err))
     vm.sh("./sim pi pi h0 pi", "32\n")
     vm.write("job", "#!/bin/sh\n./sim; cp sim /tmp/member; /tmp/member")
-    vm.sh(f"pvm run {THERE} --once ./job", "10\n10\n")
+    # The script starts a file for x86_64, which only seccomp can watch, and the emulator has none.
+    vm.sh(f"pvm run {THERE} --per-host '*' --once ./job", "10\n10\n")
     vm.sh(f"pvm run {THERE} --once --detach --name far ./sim >&2 && pvm runs far wait >&2 && "
           "pvm runs far fetch", "10\n")
     vm.sh("cp ~/pvm3/bin/LINUXARM64/sim arm && pvm -np 2 ./arm", "10\n10\n", err="is for aarch64")
