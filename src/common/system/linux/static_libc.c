@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Linked into static programs only. The host's shared objects were made for another C library and
- * can crash such a program, so it loads none. It asks getent(1) for hosts, users and groups instead,
- * which knows LDAP and mDNS too. Without getent it reads the files in /etc and asks DNS.
+ * can crash such a program, so it loads none. It asks getent(1) for hosts, users and groups
+ * instead, which knows LDAP and mDNS too. Without getent it reads the files in /etc and asks DNS.
  *
  * The linker's option --wrap sends all calls here, also those of libuv and OpenSSL. */
 #include <errno.h>
