@@ -86,7 +86,8 @@ def test_on_ssh_hosts_too(mpich, bed, site):
                             "echo $DISPLAY"])
         assert outcome.out.split() == shown
     outcome = site.run(["sh", "-c", "mkdir /tmp/here; cd /tmp/here; $0 -np 2 pwd", site.build.pvm])
-    assert outcome.err.count("this directory does not exist") == 1
+    in_copy, = set(outcome.out.split()) - {"/tmp/here"}
+    assert "/pvm-work/copies/" in in_copy and not outcome.err
 
 
 def test_in_a_slurm_job_tasks_observe_what_they_do_under_srun(site):
