@@ -134,6 +134,16 @@ def test_a_write_by_another_name_is_no_edit(vm):
                   "kill -9 $$; }"), err="from commit 1")
 
 
+@pytest.mark.parametrize("link, reader", [("ln -sf ../data/deck fort.5", "cat fort.5"),
+                                          ("ln -sfn ../data data", "cat data/deck")])
+def test_a_link_that_the_job_makes_again_does_not_hide_an_edit(vm, link, reader):
+    vm.sh(f"mkdir ../data; echo 1 >../data/deck; {link}")
+    job = reading(f"{link}; {reader}")
+    fail(vm, job)
+    vm.sh("echo 2 >../data/deck")
+    assert "../data/deck" in changes(vm.sh(job, status=1))[0]
+
+
 @pytest.mark.faults
 def test_a_restart_on_the_same_hosts_keeps_its_service_and_knows_the_input_of_both_starts(vm):
     vm.sh("echo 1 | tee deck later notes")

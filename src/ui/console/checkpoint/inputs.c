@@ -22,12 +22,14 @@ enum {
 
 /* These numbers are stored. */
 enum input_state { INPUT_SAME, INPUT_CHANGED_IN_RUN, INPUT_CHANGED, INPUT_IS_OUTPUT };
-enum { STATE_BITS = 0xf, BIT_USED = 0x10, BIT_NEW = 0x20 }; /* in the byte of that state */
+/* In the byte of that state. */
+enum { STATE_BITS = 0xf, BIT_USED = 0x10, BIT_NEW = 0x20, BIT_WRITTEN = 0x40 };
 enum { BIT_OTHER_STREAM = 1, BIT_KNOWS_USES = 2 };
 
 struct input_file {
     enum input_state state;
     bool is_used, is_new;
+    bool is_written;           /* an output whose other names are outputs too */
     uint64_t length, mtime_ns; /* at the last start */
     uint64_t digest;           /* at the first; 0 = it was not read */
     char name[];
@@ -123,8 +125,11 @@ void inputs_note_output(struct inputs *inputs, const char *name)
 
 void inputs_note_old_output(struct inputs *inputs, const char *name)
 {
+    struct stat status;
     if (!is_listing(name)) {
-        find_or_add(inputs, name)->state = INPUT_IS_OUTPUT;
+        struct input_file *file = find_or_add(inputs, name);
+        file->state = INPUT_IS_OUTPUT;
+        file->is_written = lstat(name, &status) < 0 || !S_ISLNK(status.st_mode);
         return;
     }
     const size_t length = strlen(name) - strlen(".");
@@ -198,7 +203,7 @@ static void excuse_other_names(struct inputs *inputs)
 {
     struct map outputs = {0};
     MAP_EACH(const struct input_file, file, &inputs->files)
-        if (file->state == INPUT_IS_OUTPUT)
+        if (file->is_written)
             set_add(&outputs, identity_of(file->name));
     MAP_EACH(struct input_file, file, &inputs->files)
         if (has_changed(file) && map_get(&outputs, identity_of(file->name)))
@@ -337,7 +342,7 @@ void inputs_write(const struct inputs *inputs, struct wr *out)
     MAP_EACH(const struct input_file, file, &inputs->files) {
         written_put_string(out, file->name);
         wr_u8(out, (uint8_t)(file->state | (file->is_used ? BIT_USED : 0) |
-                             (file->is_new ? BIT_NEW : 0)));
+                             (file->is_new ? BIT_NEW : 0) | (file->is_written ? BIT_WRITTEN : 0)));
         wr_u64(out, file->length);
         wr_u64(out, file->mtime_ns);
         wr_u64(out, file->digest);
@@ -358,6 +363,7 @@ void inputs_read(struct inputs *inputs, struct rd *in)
         file->state = state & STATE_BITS;
         file->is_used = state & BIT_USED;
         file->is_new = state & BIT_NEW;
+        file->is_written = state & BIT_WRITTEN;
         file->length = rd_u64(in);
         file->mtime_ns = rd_u64(in);
         file->digest = rd_u64(in);
