@@ -142,8 +142,9 @@ def test_git_in_a_copy_does_not_find_a_repository_of_the_host(vm, north):
 
 
 def test_only_what_a_job_has_changed_is_put_back(vm):
+    """Without --per-host, the last job gets the new d/f if that has come back by then."""
     vm.sh("mkdir d other; echo 1 | tee a b d/f >other/f")
-    done = vm.sh(f"""{RUN} 'eval {{}}' ::: 'stat -c %.9Z other/f' 'gzip a' \\
+    done = vm.sh(f"""{RUN} --per-host f 'eval {{}}' ::: 'stat -c %.9Z other/f' 'gzip a' \\
         'cp -a d e; rm -r d; mv e d' 'echo 3 >>d/f; rm b' \\
         'ls . d; cat d/f; stat -c %.9Z other/f'""")
     first, *listing, last = done.out.split()
