@@ -118,13 +118,14 @@ enum folder_answer {
     FOLDER_WAIVED = 'D',  /* from "store": a host whose files stay in its directory of wd= */
     FOLDER_APART = 'Y',   /* for a launcher's --named-only: a host that lacks some of her files */
     FOLDER_WRITTEN = 'J', /* from "judge": a host whose copy has changed */
-    /* From "judge" and the end, with --checkpoints: a name that tasks have read, missed or listed
-     * as "DIRECTORY/."; one that they have changed, or all that is in it; the same if it was there
-     * before; and how many tasks are fully watched. */
-    FOLDER_INPUT = 'Q',
-    FOLDER_OUTPUT = 'Z',
-    FOLDER_OLD_OUTPUT = 'z',
-    FOLDER_SEEN = 'K',
+    /* From "judge" and the end, with --checkpoints. "DIRECTORY/." means all that is in there. */
+    FOLDER_INPUT = 'Q',      /* a name that tasks have read, missed or listed */
+    FOLDER_TOUCHED = 'q',    /* the same, but they have also changed its mode or times */
+    FOLDER_OUTPUT = 'Z',     /* a new name that they have made */
+    FOLDER_OLD_OUTPUT = 'z', /* a name of an older file that they have written */
+    FOLDER_REPLACED = 'y',   /* an older name that they have only replaced or removed */
+    FOLDER_SEEN = 'K',       /* how many tasks are fully watched */
+
     FOLDER_UNFIT = 'I',   /* a pair with a message: a bad verdict on what was read there */
     FOLDER_VERDICT = 'T', /* a message: any other bad verdict */
     FOLDER_LOST = 'L',    /* a message: tasks have lost the directory of --share */

@@ -296,6 +296,11 @@ bool open_entry_was_edited(const struct open_entry *entry)
     return entry->progress & WAS_EDITED;
 }
 
+void open_entry_note_hidden_writer(struct open_entry *entry)
+{
+    entry->progress |= MAY_HIDE_WRITES;
+}
+
 bool open_entry_has_begun(const struct open_entry *entry)
 {
     return entry->progress & HAS_BEGUN;
@@ -476,7 +481,7 @@ static void note_event(struct open_record *record, struct open_entry *entry, enu
         set_mark(record, entry, OPEN_UNCHANGED, now);
     if (flags & OPEN_ANY_CHANGE)
         note_change(record, entry, event, now);
-    if (flags & OPEN_ANY_CHANGE && is_now && open_entry_was_edited(entry))
+    if (flags & OPEN_CONTENT_CHANGE && is_now && open_entry_was_edited(entry))
         entry->progress &= ~(uint32_t)WAS_EDITED; /* it was found before its writer could note it */
     if (flags & OPEN_HAS_READ && !(old & (OPEN_HAS_EMPTIED | OPEN_HAS_REPLACED)))
         set_mark(record, entry, OPEN_LAST_READ, now);
@@ -503,7 +508,7 @@ void open_entry_note(struct open_record *record, struct open_entry *entry, enum 
 static bool is_edit(const struct open_record *record, const struct open_entry *entry,
                     struct open_file_state state)
 {
-    if (!is_ordered(record, entry) || entry->flags & OPEN_ANY_CHANGE)
+    if (record->site_count == 0 || entry->flags & OPEN_CONTENT_CHANGE)
         return false;
     return state.inode != entry->state.inode ||
            (entry->writer_count == 0 && !(entry->progress & MAY_HIDE_WRITES));

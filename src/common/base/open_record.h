@@ -163,7 +163,8 @@ enum open_flag {
 };
 
 enum {
-    OPEN_ANY_CHANGE = OPEN_HAS_CREATED | OPEN_HAS_WRITTEN | OPEN_HAS_REMOVED | OPEN_HAS_CHANGED_MODE
+    OPEN_CONTENT_CHANGE = OPEN_HAS_CREATED | OPEN_HAS_WRITTEN | OPEN_HAS_REMOVED,
+    OPEN_ANY_CHANGE = OPEN_CONTENT_CHANGE | OPEN_HAS_CHANGED_MODE
 };
 
 /* The purpose for which a failed call needed a missing name. A mere look has none. */
@@ -224,9 +225,10 @@ const struct open_entry *open_record_lookup(const struct open_record *record, co
 
 bool open_entry_was_missed(const struct open_entry *entry, enum open_purpose purpose);
 /* The flags take any change of a file that was opened for writing for the site's own. This is true
- * if the change was only found, and none of the site's processes can have made it. It needs sites,
- * and a file in the working directory. */
+ * if the change was only found, and none of the site's processes can have made it. Needs sites. */
 bool open_entry_was_edited(const struct open_entry *entry);
+/* Replaces OPEN_BEGINS_WRITING outside the working directory, where writers are not counted. */
+void open_entry_note_hidden_writer(struct open_entry *entry);
 
 static inline const char *open_entry_name(const struct open_record *record,
                                           const struct open_entry *entry)

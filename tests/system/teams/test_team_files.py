@@ -90,6 +90,10 @@ def test_other_standard_input_is_refused(vm, source, is_other):
     ("read line <>deck; echo $line", "echo 2 >deck", ":"),
     ("read line <>deck; echo $line", "echo 2 >deck", "read line <>deck"),
     ("exec 3<>deck; cat <&3", "sed -i s/1/2/ deck", ":"),
+    ("chmod +x deck; read line <>deck; echo $line", "echo 2 >deck", "chmod -x deck"),
+    ("touch deck; cat deck", "echo 2 >deck", ":"),
+    ("read line <>../far; echo $line", "echo 2 >../far", ":"),
+    ("exec 3<>../far; cat <&3", "sed -i s/1/2/ ../far", ":"),
     ("../fstream", "echo 2 >deck", ":")])
 def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader, editor, later):
     if "fstream" in reader:
@@ -97,48 +101,60 @@ def test_a_restart_refuses_an_input_that_was_edited_during_the_run(vm, reader, e
             pytest.skip("c++ is not installed")
         vm.write("../fstream.cc", FSTREAM)
         vm.sh("cd ..; c++ -o fstream fstream.cc")
-    vm.sh("echo 1 >deck")
+    vm.sh("echo 1 | tee deck ../far")
     script = (reader + "; [ -e ../failed ] || { FAIL=5 ./team_files a series; touch ../failed; "
               f"until [ -e ../edited ]; do sleep 0.05; done; {later}; kill -9 $$; }}")
     job = vm.begin(reading(script))
     pvmtest.wait_until((vm.home / "failed").exists, "the fault")
     vm.sh(f"{editor}; touch ../edited")
-    vm.end(job, "1\n", status=1, err="before a change of deck")
+    vm.end(job, "1\n", status=1, err=f"before a change of {editor.split()[-1].lstrip('>')}")
 
 
 @pytest.mark.faults
+@pytest.mark.parametrize("place", [".", "../data"])
 @pytest.mark.parametrize("writer", [
-    "echo 2 >>deck", "echo 22 1<>deck", "expr 22 1<>deck",
-    *(f"{sys.executable} ../write.py {way}" for way in ("pwritev", "dprintf", "fallocate"))])
-def test_an_unusual_write_is_no_edit(vm, writer):
+    "echo 2 >>deck", "echo 22 1<>deck", "expr 22 1<>deck", "touch -d 2001-01-01 deck",
+    *(f"{sys.executable} ../write.py {way}" for way in ("pwritev", "dprintf", "fallocate", "map"))])
+def test_an_unusual_write_is_no_edit(vm, writer, place):
     vm.write("../write.py", """
-        import ctypes, os, sys
+        import ctypes, mmap, os, sys
         fd = os.open("deck", os.O_RDWR)
         {"pwritev": lambda: os.pwritev(fd, [b"222"], 0),
          "dprintf": lambda: ctypes.CDLL(None).dprintf(fd, b"222"),
+         "map": lambda: mmap.mmap(fd, 0).write(b"2"),
          "fallocate": lambda: os.posix_fallocate(fd, 0, 3)}[sys.argv[1]]()
     """)
-    vm.sh("echo 1 >deck")
-    vm.sh(reading(f'[ -e ../failed ] || {{ cat deck; bash -c "{writer}"; touch ../failed; '
-                  "FAIL=5 ./team_files a series; kill -9 $$; }"), "1\n", err="from commit 1")
+    vm.sh(f"mkdir ../data; echo 1 >{place}/deck")
+    vm.sh(reading(f'[ -e ../failed ] || {{ (cd {place}; cat deck; bash -c "{writer}"); '
+                  "touch ../failed; FAIL=5 ./team_files a series; kill -9 $$; }"),
+          "1\n", err="from commit 1")
+
+
+@pytest.mark.faults
+def test_a_large_input_that_the_job_touches_is_no_changed_input(vm):
+    vm.sh("truncate -s 70M large; touch -d 2001-01-01 large")
+    vm.sh(reading("[ -e ../failed ] || { head -c1 large >/dev/null; touch large ../failed; "
+                  "FAIL=5 ./team_files a series; kill -9 $$; }"), err="from commit 1")
 
 
 @pytest.mark.faults
 def test_a_write_by_another_name_is_no_edit(vm):
     vm.sh("""mkdir ../scratch old run1 run2; ln -s ../scratch out; ln -s run1 current
              echo 1 | tee out/log out/gone ../far old/deck run1/deck real; echo 2 >run2/deck
-             ln real twin; ln -s ../far log""")
+             echo 1 | tee alone swapped; ln -s swapped near; ln real twin; ln -s ../far log""")
     vm.sh(reading("[ -e ../failed ] || { cat out/* log old/deck current/deck twin >/dev/null; "
+                  "cat alone near >/dev/null; ln alone new; echo 2 >>new; sed -i s/1/2/ swapped; "
                   "echo 2 | tee -a out/log log >>real; rm out/gone; mv old bak; "
                   "ln -sfn run2 current; touch ../failed; FAIL=5 ./team_files a series; "
                   "kill -9 $$; }"), err="from commit 1")
 
 
 @pytest.mark.parametrize("link, reader", [("ln -sf ../data/deck fort.5", "cat fort.5"),
+                                          ("ln -f ../data/deck fort.5", "cat fort.5 ../data/deck"),
                                           ("ln -sfn ../data data", "cat data/deck")])
 def test_a_link_that_the_job_makes_again_does_not_hide_an_edit(vm, link, reader):
     vm.sh(f"mkdir ../data; echo 1 >../data/deck; {link}")
-    job = reading(f"{link}; {reader}")
+    job = reading(f"rm -f fort.5; {link}; {reader}")
     fail(vm, job)
     vm.sh("echo 2 >../data/deck")
     assert "../data/deck" in changes(vm.sh(job, status=1))[0]
@@ -173,6 +189,13 @@ def test_a_signal_between_two_starts_ends_the_job(vm, number):
     job.send_signal(number)
     os.kill(service, signal.SIGCONT)
     assert vm.end(job, status=None).status in (-number, 128 + number)
+
+
+def test_an_input_that_is_missing_outside_is_named_as_such(vm):
+    vm.sh("echo 1 >../far")
+    fail(vm, reading("cat ../far"))
+    vm.sh("rm ../far")
+    assert changes(vm.sh(reading("cat ../far"), status=1)) == ["../far (missing on this host)"]
 
 
 def test_unwatched_tasks_are_taken_to_read_every_old_file(vm):

@@ -568,16 +568,21 @@ static bool may_be_input(const struct hub *hub, const char *name, uint32_t flags
 
 static enum folder_answer kind_of_use(uint32_t flags)
 {
-    if (!(flags & OPEN_ANY_CHANGE))
-        return FOLDER_INPUT;
-    return flags & OPEN_EXISTED ? FOLDER_OLD_OUTPUT : FOLDER_OUTPUT;
+    const bool is_in_place = flags & (OPEN_HAS_APPENDED | OPEN_HAS_OVERWRITTEN);
+    if (!(flags & OPEN_CONTENT_CHANGE))
+        return flags & OPEN_HAS_CHANGED_MODE ? FOLDER_TOUCHED : FOLDER_INPUT;
+    if (!(flags & OPEN_EXISTED)) /* a new name may be a hard link */
+        return is_in_place && flags & OPEN_HAS_REPLACED ? FOLDER_OLD_OUTPUT : FOLDER_OUTPUT;
+    if (!is_in_place && flags & (OPEN_HAS_REPLACED | OPEN_HAS_REMOVED))
+        return FOLDER_REPLACED;
+    return FOLDER_OLD_OUTPUT;
 }
 
 /* The files behind a link have other names, so the link counts as a listing too. A link or a
  * directory that has gone has taken its files along. */
 static bool covers_contents(uint32_t flags)
 {
-    if (!(flags & OPEN_ANY_CHANGE))
+    if (!(flags & OPEN_CONTENT_CHANGE))
         return flags & OPEN_WAS_LINK;
     return flags & (OPEN_WAS_LINK | OPEN_WAS_DIRECTORY) &&
            flags & (OPEN_HAS_REMOVED | OPEN_HAS_REPLACED);
@@ -590,10 +595,10 @@ static void answer_use(struct hub *hub, struct used_path *path)
     ARRAY_EACH(use, path->uses, path->count)
         flags |= use->flags;
     const enum folder_answer kind = kind_of_use(flags);
-    if ((char)kind == path->told_use || !(flags & (READS | OPEN_ANY_CHANGE)))
+    if ((char)kind == path->told_use || !(flags & (READS | OPEN_CONTENT_CHANGE)))
         return;
     path->told_use = (char)kind;
-    if (kind == FOLDER_INPUT && !may_be_input(hub, path->name, flags))
+    if (!(flags & OPEN_CONTENT_CHANGE) && !may_be_input(hub, path->name, flags))
         return;
     hub_answer(hub, kind, nullptr, path->name);
     if (covers_contents(flags))

@@ -115,7 +115,7 @@ bool sharing_has_changed(const struct path_use *use)
 
 static bool has_changed_contents(const struct path_use *use)
 {
-    return has_any(use, OPEN_ANY_CHANGE & ~OPEN_HAS_CHANGED_MODE);
+    return has_any(use, OPEN_CONTENT_CHANGE);
 }
 
 static bool is_temporary(const struct path_use *use)

@@ -117,8 +117,9 @@ static void excuse_edit(struct path_use *use)
 {
     if (use->place != 0 || !use->was_edited || !(use->flags & OPEN_HAS_READ))
         return;
-    use->flags &= ~(uint32_t)(OPEN_ANY_CHANGE | OPEN_HAS_EMPTIED | OPEN_HAS_OVERWRITTEN);
-    use->moments[OPEN_CHANGED].tick = use->moments[OPEN_LAST_CHANGE].tick = 0;
+    use->flags &= ~(uint32_t)(OPEN_CONTENT_CHANGE | OPEN_HAS_EMPTIED | OPEN_HAS_OVERWRITTEN);
+    if (!(use->flags & OPEN_HAS_CHANGED_MODE))
+        use->moments[OPEN_CHANGED].tick = use->moments[OPEN_LAST_CHANGE].tick = 0;
 }
 
 void usage_take(struct usage *usage, const struct site_report *report, uint32_t place,

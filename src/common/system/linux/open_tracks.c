@@ -141,6 +141,8 @@ void tracks_streamed(struct view *view, int fd, bool reads, bool writes)
     const uint32_t writing = writes ? HOLDS_TO_WRITE : 0;
     if (is_ordered(view, id))
         set_track(view, fd, track | reading | writing);
+    else if (writes)
+        open_entry_note_hidden_writer(view_entry(view, id));
 }
 
 /* A shell writes to stdout and stderr through stdio. Only in a file that it may also read would
@@ -223,11 +225,13 @@ static void adopt(struct view *view, int fd)
                             ? names_find(view, (struct path_at){AT_FDCWD, path}, 0)
                             : 0;
     const bool is_followed = id && is_ordered(view, id);
+    const int flags = (int)view->call(SYS_fcntl, (long)fd, (long)F_GETFL),
+              access = flags & O_ACCMODE;
+    if (id && !is_followed && access != O_RDONLY)
+        open_entry_note_hidden_writer(view_entry(view, id));
     view_leave(view);
     if (!is_followed)
         return;
-    const int flags = (int)view->call(SYS_fcntl, (long)fd, (long)F_GETFL),
-              access = flags & O_ACCMODE;
     tracks_opened(view, fd, id, flags);
     tracks_streamed(view, fd, access != O_WRONLY, access != O_RDONLY);
 }
@@ -359,8 +363,11 @@ void tracks_mapped(struct view *view, int fd, const void *address, size_t size, 
         return;
     writes = writes && track & IS_WRITABLE;
     tracks_read(view, fd);
-    if (!is_ordered(view, id_of(track)))
+    if (!is_ordered(view, id_of(track))) {
+        if (writes)
+            open_entry_note_hidden_writer(view_entry(view, id_of(track)));
         return;
+    }
     track = (track & ~(uint32_t)TRACK_BITS) | HOLDS_TO_READ | (writes ? HOLDS_TO_WRITE : 0);
     change_hold(view, track, true);
     for (struct map *map = maps; map < maps + MAPS_MAX; map++) {

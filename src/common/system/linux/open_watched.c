@@ -167,6 +167,8 @@ static void note_opened(struct view *view, pid_t thread, uint32_t id, int flags)
             add_hold(view, thread, id, false);
         if (access != O_RDONLY)
             add_hold(view, thread, id, true);
+    } else if (access != O_RDONLY) {
+        open_entry_note_hidden_writer(view_entry(view, id));
     }
     view_leave(view);
 }

@@ -23,15 +23,21 @@ enum {
 /* These numbers are stored. */
 enum input_state { INPUT_SAME, INPUT_CHANGED_IN_RUN, INPUT_CHANGED, INPUT_IS_OUTPUT };
 /* In the byte of that state. */
-enum { STATE_BITS = 0xf, BIT_USED = 0x10, BIT_NEW = 0x20, BIT_WRITTEN = 0x40 };
+enum {
+    STATE_BITS = 0xf,
+    BIT_USED = 0x10,
+    BIT_NEW = 0x20,
+    BIT_WRITTEN = 0x40,
+    BIT_OLD_OUTPUT = 0x80
+};
 enum { BIT_OTHER_STREAM = 1, BIT_KNOWS_USES = 2 };
 
 struct input_file {
     enum input_state state;
     bool is_used, is_new;
-    bool is_written;           /* an output whose other names are outputs too */
-    uint64_t length, mtime_ns; /* at the last start */
-    uint64_t digest;           /* at the first; 0 = it was not read */
+    bool is_old_output, is_written; /* see inputs_note_old_output() */
+    uint64_t length, mtime_ns;      /* at the last start */
+    uint64_t digest;                /* at the first; 0 = it was not read */
     char name[];
 };
 
@@ -116,6 +122,14 @@ void inputs_note_use(struct inputs *inputs, const char *name)
     find_or_add(inputs, name)->is_used = true;
 }
 
+/* Without its time, a file that is too large to read cannot be compared. */
+void inputs_note_touch(struct inputs *inputs, const char *name)
+{
+    inputs_note_use(inputs, name);
+    if (!find_file(inputs, name)->digest)
+        inputs_note_output(inputs, name);
+}
+
 void inputs_note_output(struct inputs *inputs, const char *name)
 {
     struct input_file *file = find_file(inputs, name);
@@ -123,13 +137,13 @@ void inputs_note_output(struct inputs *inputs, const char *name)
         file->state = INPUT_IS_OUTPUT;
 }
 
-void inputs_note_old_output(struct inputs *inputs, const char *name)
+void inputs_note_old_output(struct inputs *inputs, const char *name, bool is_written)
 {
-    struct stat status;
     if (!is_listing(name)) {
         struct input_file *file = find_or_add(inputs, name);
         file->state = INPUT_IS_OUTPUT;
-        file->is_written = lstat(name, &status) < 0 || !S_ISLNK(status.st_mode);
+        file->is_written |= is_written;
+        file->is_old_output = true;
         return;
     }
     const size_t length = strlen(name) - strlen(".");
@@ -198,12 +212,22 @@ static uint64_t identity_of(const char *name)
     return hash_text(hash_bytes(HASH_BEGIN, numbers, sizeof(numbers)), last);
 }
 
+/* A link that the job has made leaves its target an input. */
+static bool has_changed_target(const struct input_file *file)
+{
+    struct stat status;
+    if (!file->is_old_output)
+        return false;
+    return lstat(file->name, &status) < 0 ||
+           (!S_ISLNK(status.st_mode) && (file->is_written || status.st_nlink == 1));
+}
+
 /* The job may have written a file by another name, because of a link. */
 static void excuse_other_names(struct inputs *inputs)
 {
     struct map outputs = {0};
     MAP_EACH(const struct input_file, file, &inputs->files)
-        if (file->is_written)
+        if (has_changed_target(file))
             set_add(&outputs, identity_of(file->name));
     MAP_EACH(struct input_file, file, &inputs->files)
         if (has_changed(file) && map_get(&outputs, identity_of(file->name)))
@@ -260,12 +284,19 @@ static enum relevance relevance_of(const struct inputs *inputs, const struct inp
     return file->is_used || (file->state == INPUT_CHANGED && !file->is_new) ? RELEVANT : DOUBTFUL;
 }
 
+/* A standby may never have had it. */
+static bool is_missing_outside(const struct input_file *file)
+{
+    return is_outside(file) && stat(file->name, &(struct stat){}) < 0;
+}
+
 static void list_files(const struct inputs *inputs, enum relevance relevance, struct strbuf *text)
 {
     size_t count = 0;
     MAP_EACH(const struct input_file, file, &inputs->files)
         if (relevance_of(inputs, file) == relevance && ++count <= NAMED_MAX)
-            text_addf(text, "%s%s", text->length > 0 ? ", " : "", file->name);
+            text_addf(text, "%s%s%s", text->length > 0 ? ", " : "", file->name,
+                      is_missing_outside(file) ? " (missing on this host)" : "");
     if (count > NAMED_MAX)
         text_addf(text, " and %zu more", count - NAMED_MAX);
 }
@@ -342,7 +373,8 @@ void inputs_write(const struct inputs *inputs, struct wr *out)
     MAP_EACH(const struct input_file, file, &inputs->files) {
         written_put_string(out, file->name);
         wr_u8(out, (uint8_t)(file->state | (file->is_used ? BIT_USED : 0) |
-                             (file->is_new ? BIT_NEW : 0) | (file->is_written ? BIT_WRITTEN : 0)));
+                             (file->is_new ? BIT_NEW : 0) | (file->is_written ? BIT_WRITTEN : 0) |
+                             (file->is_old_output ? BIT_OLD_OUTPUT : 0)));
         wr_u64(out, file->length);
         wr_u64(out, file->mtime_ns);
         wr_u64(out, file->digest);
@@ -364,6 +396,7 @@ void inputs_read(struct inputs *inputs, struct rd *in)
         file->is_used = state & BIT_USED;
         file->is_new = state & BIT_NEW;
         file->is_written = state & BIT_WRITTEN;
+        file->is_old_output = state & BIT_OLD_OUTPUT;
         file->length = rd_u64(in);
         file->mtime_ns = rd_u64(in);
         file->digest = rd_u64(in);

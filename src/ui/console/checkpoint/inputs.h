@@ -38,10 +38,12 @@ void inputs_add(struct inputs *inputs, const char *name, const struct stat *stat
 /* The job writes this file, so its changes are not named. */
 void inputs_note_output(struct inputs *inputs, const char *name);
 /* The same for one that was there before, and so may be known by another name. "DIRECTORY/." means
- * all that was in there. */
-void inputs_note_old_output(struct inputs *inputs, const char *name);
+ * all that was in there. Unless it |is_written|, the job has only replaced or removed the name. */
+void inputs_note_old_output(struct inputs *inputs, const char *name, bool is_written);
 /* The job has read this file or found it missing. "DIRECTORY/." means all that is in there. */
 void inputs_note_use(struct inputs *inputs, const char *name);
+/* The same if the job has also changed its mode or times. */
+void inputs_note_touch(struct inputs *inputs, const char *name);
 /* True if the file is an input, and had this size and time at the last start. */
 bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, uint64_t mtime_ns);
 /* True if the file is known, and is as at the first start. */

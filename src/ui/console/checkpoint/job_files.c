@@ -441,10 +441,12 @@ void job_files_take_uses(struct job_files *files, const struct strbuf *answer)
     WORDS_EACH(word, answer) {
         if (*word == FOLDER_INPUT)
             inputs_note_use(&files->inputs, word + 1);
+        else if (*word == FOLDER_TOUCHED)
+            inputs_note_touch(&files->inputs, word + 1);
         else if (*word == FOLDER_OUTPUT)
             inputs_note_output(&files->inputs, word + 1);
-        else if (*word == FOLDER_OLD_OUTPUT)
-            inputs_note_old_output(&files->inputs, word + 1);
+        else if (*word == FOLDER_OLD_OUTPUT || *word == FOLDER_REPLACED)
+            inputs_note_old_output(&files->inputs, word + 1, *word == FOLDER_OLD_OUTPUT);
         else if (*word == FOLDER_SEEN)
             files->seen_count = (uint32_t)strtoul(word + 1, NULL, 10);
     }
