@@ -68,7 +68,7 @@ def test_outage_holds_up_a_spawn_and_neither_its_host_nor_a_job_there(guests):
     g2.user("mkfifo /tmp/gate")
     g1.user(f"{SAVE}save program served")
     command = "touch begun; read <gate; echo $PVM_ATTEMPT {}"
-    job = g1.start("user", f"cd /tmp; {RUN} '{command}' ::: x", stdout=subprocess.PIPE)
+    job = g1.start("user", f"cd /tmp; {RUN} --workdir . '{command}' ::: x", stdout=subprocess.PIPE)
     g2.root("until [ -e /tmp/begun ]; do sleep 1; done")
     g2.root("echo 3 >/proc/sys/vm/drop_caches; " + CUT)
     try:
