@@ -138,6 +138,7 @@ class Used(NamedTuple):
     """A call's use of the copy of a host. Names are relative to its top."""
 
     host: str
+    host_tid: int  # a host that has come back has another
     number: int
     reads: Reads  # also of the files that it has only looked for
     listings: Listings

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A service of the user's directory, with the verdicts on the calls that work in its copies."""
 import time
-from collections.abc import Iterable
 from contextlib import suppress
 from typing import NamedTuple
 
 from .. import errors, lib
 from .._api import _protocol as p
-from .._base import _folder_service
+from .._base import _folder_service, _session
 from .._base._folder_service import (BACK, CLASH, FAILURE, HINT, UNFIT, VERDICT, Answer, Files,
                                      Service, pairs)
 from .._serialize._modules import name_some
@@ -35,10 +34,15 @@ def explain_clashes(clashes: Files) -> str:
             "only a part; give each call a file of its own")
 
 
-def _is_present(host: str) -> bool:
+def _is_lost(host: str, tids: set[int], has_settled: bool) -> bool:
+    """With the files of calls that ran under the daemons `tids`. The service says nothing of the
+    old copy of a host that has come back."""
     with suppress(errors.Error):
-        return bool(lib.mstat(host) == lib.PvmOk)
-    return False
+        present = {row.hi_tid for row in _session.host_table() if row.hi_name == host}
+        if present and present != tids:
+            return True
+        return not has_settled and lib.mstat(host) != lib.PvmOk
+    return not has_settled
 
 
 class Copies(Service):
@@ -87,19 +91,19 @@ class Copies(Service):
                 self.ask("discard", host)
             self._unfit[host] = Outcome(message, is_discarded=is_discarded)
 
-    def _take_answer(self, answer: Answer, hosts: Iterable[str]) -> dict[str, Outcome]:
-        """A message that names no host concerns all of them."""
+    def _take_answer(self, answer: Answer, hosts: dict[str, set[int]]) -> dict[str, Outcome]:
+        """Each host has the tids of its reports. A message that names no host concerns all."""
         for host, message in pairs(answer, UNFIT):
             self._reject(host, message)
         clashes, messages = pairs(answer, CLASH), answer[FAILURE] + answer[VERDICT]
         outcomes = {}
-        for host in hosts:
+        for host, tids in hosts.items():
             own = [text for text in messages
                    if host in text or not any(other in text for other in hosts)]
             if mine := [pair for pair in clashes if pair[0] == host]:
                 own.append(explain_clashes(mine))
             back = [name for there, name in pairs(answer, BACK) if there == host]
-            if (answer[FAILURE] or not back) and not _is_present(host):
+            if _is_lost(host, tids, bool(back) and not answer[FAILURE]):
                 outcomes[host] = Outcome(failure=f"{host} was lost with the files of a call",
                                          is_lost=True)
             elif own:
@@ -110,7 +114,7 @@ class Copies(Service):
     def explain(self, host: str) -> list[str]:
         """Blocks. Returns all hints on the software of `host`; the service gives each only once."""
         with self.lock:
-            self._take_answer(answer := self.ask("explain", host), ())
+            self._take_answer(answer := self.ask("explain", host), {})
             self._hints.setdefault(host, []).extend(answer[HINT])
             return self._hints[host]
 
@@ -120,7 +124,10 @@ class Copies(Service):
             for used, submit_ns in reports:
                 if used.host not in self._unfit and (message := self.find_stale(used, submit_ns)):
                     self._reject(used.host, message)
-            hosts = {used.host for used, _ in reports if used.needs_service} - self._unfit.keys()
+            hosts: dict[str, set[int]] = {}
+            for used, _ in reports:
+                if used.needs_service and used.host not in self._unfit:
+                    hosts.setdefault(used.host, set()).add(used.host_tid)
             outcomes = self._take_answer(self.ask("settle", *hosts), hosts) if hosts else {}
             self.unfinished.update(used.host for used, _ in reports
                                    if used.holds_files and used.host not in self._unfit)

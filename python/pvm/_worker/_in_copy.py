@@ -4,7 +4,7 @@ some of the user's. Most calls have nothing to tell. _copies/_settling.py is the
 import os
 from contextlib import suppress
 
-from .. import _core
+from .. import _core, lib
 from .._api import _protocol as p
 from .._base import _folder
 from .._base._folder import unrecorded
@@ -20,6 +20,7 @@ class InCopy:
     def __init__(self, runner: Runner, host: str, is_waived: bool) -> None:
         """With `is_waived` no use of a file is judged."""
         self._runner, self._host, self._top = runner, host, _folder.top()
+        self._host_tid = lib.tidtohost(lib.mytid())
         self._is_copy = _folder.COPY in os.environ
         self._is_recorded = _core.open_record()
         self._source: Recorded | Audited | None = None
@@ -97,5 +98,6 @@ class InCopy:
         reads, listings = self._describe(uses)
         if reads or listings or written or needs_service and has_ended:
             self._runner.channel.tell(p.USED, p.Used(
-                self._host, number, reads, listings, written, needs_service and has_ended,
-                self._holds_files or bool(self._mapped), self._is_recorded))
+                self._host, self._host_tid, number, reads, listings, written,
+                needs_service and has_ended, self._holds_files or bool(self._mapped),
+                self._is_recorded))

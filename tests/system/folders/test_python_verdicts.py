@@ -59,6 +59,7 @@ def test_a_call_that_lacks_her_files_runs_elsewhere_and_leaves_nothing(vm):
         time.sleep(0.01)
         return found
     with pvm.Executor(3) as ex:
+        ex.options(host="south").submit(abs, 0).result()  # its worker is ready
         print(set(ex.map(count, range(30))))
     """)
     assert done.out == "{1}\n" and "south is left out: a call" in done.err
@@ -128,6 +129,7 @@ def test_a_call_that_uses_no_new_file_needs_no_request(vm):
         there, copies, requests = ex.options(host="south"), ex._loop.copies, []
         def read(_): return open("data/a.csv").read(), os.path.exists("none"), os.listdir("data")
         there.submit(read, 0).result()
+        there.submit(exec, "import ssl").result()  # else a direct route reads openssl.cnf later
         copies.ask = lambda *words, ask=copies.ask: requests.append(words) or ask(*words)
         [there.submit(read, n).result() for n in range(20)], list(there.map(read, range(500)))
         print(requests)
@@ -180,6 +182,31 @@ def test_a_lost_host_fails_nothing_when_its_files_are_home(vm):
         there.submit(lambda: os.kill(os.getppid(), 9)).exception()
         print(sh("cat out"), ex.submit(abs, -2).result())
     """).out == "1 2\n"
+
+
+def test_calls_write_files_on_a_host_that_has_come_back(vm):
+    assert vm.python(HEAD + """
+    with pvm.Executor(1) as ex:
+        for name in "ab":
+            ex.options(host="south", retries=0).submit(sh, f"echo {name} >{name}").result()
+            pvm.delete_hosts("south"), pvm.add_hosts("south")
+        print(sh("cat a b"))
+    """).out == "a\nb\n"
+
+
+def test_a_call_runs_again_if_its_host_has_come_back_without_its_files(vm):
+    assert vm.python(HEAD + """
+    with pvm.Executor(1, copy_folder=True) as ex:
+        there, copies = ex.options(host="south"), ex._loop.copies
+        there.submit(abs, 0).result()
+        def ask_late(*words):
+            del copies.ask
+            os.system("pvm delete south >&2; pvm add south >&2")
+            return copies.ask(*words)
+        copies.ask = ask_late
+        there.submit(sh, "echo 1 >>out").result()
+        print(sh("cat out"))
+    """).out == "1\n"
 
 
 def test_a_repeated_call_may_read_what_its_lost_worker_has_saved(vm):

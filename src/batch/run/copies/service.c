@@ -333,15 +333,23 @@ static void gather_reports(struct fleet *fleet, const char *hosts, bool has_ende
     verdicts_read_own_site(&fleet->hub, has_ended);
 }
 
-static void explain_losses(struct fleet *fleet, const char *hosts)
+static bool has_returned(const struct host_copy *copy)
+{
+    const int tid = copy->has_ended ? host_table_tid(copy->host) : 0;
+    return tid > 0 && tid != copy->host_tid;
+}
+
+/* A host that has come back has a new copy. If |spares_returned|, its old one is no failure. */
+static void explain_losses(struct fleet *fleet, const char *hosts, bool spares_returned)
 {
     FLEET_EACH(copy, fleet)
     {
         if (!text_is_listed(copy->host, hosts) || copy->is_home || copy->shared.length > 0)
             continue;
-        if (copy->failure.length > 0)
+        const bool is_told = !spares_returned || !has_returned(copy);
+        if (is_told && copy->failure.length > 0)
             add_failure(fleet, "%s: %s", copy->host, copy->failure.text);
-        else if (copy->has_ended)
+        else if (is_told && copy->has_ended)
             add_failure(fleet, "%s is lost", copy->host);
         copy->is_home = copy->has_ended && !copy->has_changed;
     }
@@ -547,10 +555,10 @@ static void obey_request(struct service *service, char *verb)
         offer_note_result(&fleet->hub.origin.offer, hosts);
     } else if (str_equal(verb, "judge")) {
         judge_hosts(fleet, hosts);
-        explain_losses(fleet, hosts);
+        explain_losses(fleet, hosts, false);
     } else if (str_equal(verb, "settle")) {
         settle_hosts(fleet, hosts);
-        explain_losses(fleet, hosts);
+        explain_losses(fleet, hosts, true);
     } else if (str_equal(verb, "explain")) {
         ask_causes(fleet, hosts);
     } else if (str_equal(verb, "discard")) {
