@@ -20,6 +20,16 @@ void hub_answer(struct hub *hub, enum folder_answer code, const char *host, cons
     strbuf_fini(&word);
 }
 
+void hub_fail(struct hub *hub, const char *format, ...)
+{
+    char text[3 * PATH_BYTES];
+    va_list args;
+    va_start(args, format);
+    str_format_args(text, sizeof(text), format, args);
+    va_end(args);
+    hub_answer(hub, FOLDER_FAILURE, NULL, text);
+}
+
 /* Her Python is not started for a launch that has no other host. */
 void hub_offer_software(struct hub *hub)
 {

@@ -6,6 +6,7 @@
 #include "os/clock.h"
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
+#include "run/copies/losses.h"
 #include "run/copies/part.h"
 #include "run/copies/sharing.h"
 #include "run/copies/verdicts.h"
@@ -56,16 +57,6 @@ static void warn_once(void *context, const char *text, bool is_remark)
         fprintf(stderr, "pvm: %s\n", text);
 }
 
-static PRINTF_LIKE(2, 3) void add_failure(struct fleet *fleet, const char *format, ...)
-{
-    char text[3 * PATH_BYTES];
-    va_list args;
-    va_start(args, format);
-    str_format_args(text, sizeof(text), format, args);
-    va_end(args);
-    hub_answer(&fleet->hub, FOLDER_FAILURE, NULL, text);
-}
-
 static bool is_written(const char *name)
 {
     return S_ISREG(file_mode(name)) && open_file_is_written(name);
@@ -84,12 +75,12 @@ static void answer_place(struct fleet *fleet, const struct host_copy *copy)
     if (place->length > 0 && copy->failure.length == 0)
         hub_answer(&fleet->hub, FOLDER_PLACE, copy->host, place->text);
     else if (fleet->is_cut_off || host_table_tid(copy->host) == copy->host_tid)
-        add_failure(fleet,
-                    copy->is_mount ? "%s cannot take part: %s"
-                                   : "%s gets no copy of this directory: %s",
-                    copy->host,
-                    copy->failure.length > 0 ? copy->failure.text
-                                             : "its " WORKER_PROGRAM " has ended; see `pvm log`");
+        hub_fail(&fleet->hub,
+                 copy->is_mount ? "%s cannot take part: %s"
+                                : "%s gets no copy of this directory: %s",
+                 copy->host,
+                 copy->failure.length > 0 ? copy->failure.text
+                                          : "its " WORKER_PROGRAM " has ended; see `pvm log`");
 }
 
 static void answer_value(struct hub *hub)
@@ -218,44 +209,6 @@ static void list_edits(const struct service *service, struct strbuf *edits)
 
 /* ---- fetch and sync ---- */
 
-static bool is_loss_named(const struct host_copy *copy, const char *hosts)
-{
-    const bool is_named_only = copy->hub->address.is_named_only;
-    const bool counts = is_named_only ? copy->has_changed : copy->is_entered;
-    char if_changed[PATH_BYTES];
-    path_format(if_changed, "?%s", copy->host);
-    return text_is_listed(copy->host, hosts) ||
-           (counts && (text_is_listed("*", hosts) || text_is_listed(if_changed, hosts))) ||
-           (copy->has_unwatched && (counts || !is_named_only) && text_is_listed("+", hosts));
-}
-
-static void explain_failures(struct fleet *fleet, const char *hosts)
-{
-    FLEET_EACH(copy, fleet)
-    {
-        if (copy->place.length == 0 && copy->has_refused)
-            add_failure(fleet, "a task has not run, because %s got no copy of this directory: %s",
-                        copy->host, copy->failure.text);
-        if (copy->place.length == 0 || copy->is_discarded)
-            continue;
-        if (copy->failure.length > 0)
-            add_failure(fleet, "%s: %s; its copy stays in %s until `pvm clean --force`", copy->host,
-                        copy->failure.text, copy->place.text);
-        else if (copy->has_ended && !copy->is_home && is_loss_named(copy, hosts))
-            add_failure(fleet,
-                        "%s%s is lost, and the files that were written there stay in %s until `pvm "
-                        "clean --force`",
-                        copy->computer ? "a node of " : "", copy->host, copy->place.text);
-        else if (copy->has_ended && !copy->is_home && copy->has_changed &&
-                 fleet->hub.watches_copies)
-            add_failure(fleet,
-                        "%s%s is lost with the files that it has written in %s, so the command "
-                        "cannot resume. If the host returns, fetch them from there before you run "
-                        "the command again",
-                        copy->computer ? "a node of " : "", copy->host, copy->place.text);
-    }
-}
-
 static void find_open_files(struct service *service)
 {
     struct strbuf edits = {0};
@@ -305,7 +258,7 @@ static void sync_copies(struct service *service, const char *hosts)
     replaced_trim_synced();
     fleet_recall(&service->fleet, RECALL_ENDS | RECALL_ONLY_CLOSED);
     renew_copies(service);
-    explain_failures(&service->fleet, hosts);
+    losses_explain_files(&service->fleet, hosts);
     FLEET_EACH(copy, &service->fleet)
     {
         answer_clashes(copy);
@@ -331,28 +284,6 @@ static void gather_reports(struct fleet *fleet, const char *hosts, bool has_ende
         host_copy_ask_report(copy, has_ended);
     fleet_serve_hosts(fleet, hosts);
     verdicts_read_own_site(&fleet->hub, has_ended);
-}
-
-static bool has_returned(const struct host_copy *copy)
-{
-    const int tid = copy->has_ended ? host_table_tid(copy->host) : 0;
-    return tid > 0 && tid != copy->host_tid;
-}
-
-/* A host that has come back has a new copy. If |spares_returned|, its old one is no failure. */
-static void explain_losses(struct fleet *fleet, const char *hosts, bool spares_returned)
-{
-    FLEET_EACH(copy, fleet)
-    {
-        if (!text_is_listed(copy->host, hosts) || copy->is_home || copy->shared.length > 0)
-            continue;
-        const bool is_told = !spares_returned || !has_returned(copy);
-        if (is_told && copy->failure.length > 0)
-            add_failure(fleet, "%s: %s", copy->host, copy->failure.text);
-        else if (is_told && copy->has_ended)
-            add_failure(fleet, "%s is lost", copy->host);
-        copy->is_home = copy->has_ended && !copy->has_changed;
-    }
 }
 
 /* Each call of Python is a piece of work, and the tasks of a launcher are one together. */
@@ -439,7 +370,7 @@ static void store_pending(struct fleet *fleet)
  * to store the last one, its files come first, because the next changes build on them. */
 static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *hosts)
 {
-    explain_failures(fleet, hosts);
+    losses_explain_files(fleet, hosts);
     if (*folder_answer_find(&fleet->hub.answer, FOLDER_FAILURE))
         return;
     store_pending(fleet);
@@ -447,13 +378,13 @@ static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *ho
     fleet_recall(fleet, RECALL_CHECKPOINT | flags);
     sharing_find(fleet, true);
     sharing_answer(fleet);
-    explain_failures(fleet, hosts);
+    losses_explain_files(fleet, hosts);
 }
 
 static void store_checkpoint(struct fleet *fleet)
 {
     store_pending(fleet);
-    explain_failures(fleet, "");
+    losses_explain_files(fleet, "");
     versions_answer_pieces(fleet);
 }
 
@@ -506,7 +437,7 @@ static void end_copies(struct service *service, const char *hosts)
     struct origin *origin = &fleet->hub.origin;
     const char *user = origin->is_scratch ? part_await_users(origin->offer.folder) : NULL;
     if (user)
-        add_failure(fleet, "its task %s still runs in its copy; let the job wait for it", user);
+        hub_fail(&fleet->hub, "its task %s still runs in its copy; let the job wait for it", user);
     fetch_held(fleet);
     store_pending(fleet);
     fleet->is_ending = true;
@@ -514,7 +445,7 @@ static void end_copies(struct service *service, const char *hosts)
     fleet_close(fleet);
     store_pending(fleet);
     fleet_answer_lost_directory(fleet);
-    explain_failures(fleet, hosts);
+    losses_explain_files(fleet, hosts);
     verdicts_read_own_site(&fleet->hub, true);
     if (fleet->hub.has_used_copy && !service->hides_edits)
         warn_of_edits(service);
@@ -548,17 +479,17 @@ static void obey_request(struct service *service, char *verb)
     if (str_equal(verb, "prepare") && !fleet->is_cut_off) {
         prepare_hosts(fleet, hosts);
     } else if (str_equal(verb, "prepare")) {
-        add_failure(fleet, "no copy can be made, because the daemon has ended; start again");
+        hub_fail(&fleet->hub, "no copy can be made, because the daemon has ended; start again");
     } else if (str_equal(verb, "share")) {
         answer_sharers(&fleet->hub, hosts);
     } else if (str_equal(verb, "result")) {
         offer_note_result(&fleet->hub.origin.offer, hosts);
     } else if (str_equal(verb, "judge")) {
         judge_hosts(fleet, hosts);
-        explain_losses(fleet, hosts, false);
+        losses_explain_hosts(fleet, hosts, false);
     } else if (str_equal(verb, "settle")) {
         settle_hosts(fleet, hosts);
-        explain_losses(fleet, hosts, true);
+        losses_explain_hosts(fleet, hosts, true);
     } else if (str_equal(verb, "explain")) {
         ask_causes(fleet, hosts);
     } else if (str_equal(verb, "discard")) {
@@ -579,14 +510,14 @@ static void obey_request(struct service *service, char *verb)
             fetch_held(fleet);
         else
             fleet_recall(fleet, RECALL_ENDS);
-        explain_failures(fleet, hosts);
+        losses_explain_files(fleet, hosts);
     } else if (str_equal(verb, "sync")) {
         sync_copies(service, hosts);
     } else if (str_equal(verb, "end") || str_equal(verb, "abort")) {
         fleet->hub.origin.is_aborted = str_equal(verb, "abort");
         end_copies(service, hosts);
     } else {
-        add_failure(fleet, "this " WORKER_PROGRAM " knows no request \"%s\"; update it", verb);
+        hub_fail(&fleet->hub, "this " WORKER_PROGRAM " knows no request \"%s\"; update it", verb);
     }
     if (fleet->hub.origin.has_checkpoints && is_one_of(verb, NAMES("judge", "end", "abort")))
         sharing_answer_uses(fleet);
@@ -703,7 +634,7 @@ static char **take_options(struct service *service, char **words)
         else if (str_equal(*words, "--for-job") && words[1])
             service->job_address = *++words;
         else
-            add_failure(&service->fleet, "this " WORKER_PROGRAM " knows no %s; update it", *words);
+            hub_fail(&service->fleet.hub, "this " WORKER_PROGRAM " knows no %s; update it", *words);
     }
     return *words ? words + 1 : words;
 }
@@ -737,7 +668,7 @@ static void find_read_only(struct service *service)
     read_only_find(&service->fleet.hub.read_only, &service->read_only, service->job_address != NULL,
                    &error);
     if (error.length > 0)
-        add_failure(&service->fleet, "%s", error.text);
+        hub_fail(&service->fleet.hub, "%s", error.text);
     strbuf_fini(&error);
 }
 
@@ -786,9 +717,9 @@ int service_main(char **words)
     unsetenv("PVM_SEAL"); /* the client has warned if the virtual machine has a weaker one */
     fleet->hub.tid = part_enrol();
     if (fleet->hub.tid < 0)
-        add_failure(fleet, "the directory cannot be offered to the hosts: %s", pvm_reason());
+        hub_fail(&fleet->hub, "the directory cannot be offered to the hosts: %s", pvm_reason());
     else if (!find_address(&service))
-        add_failure(fleet, "no working directory: %s; cd to a directory", strerror(errno));
+        hub_fail(&fleet->hub, "no working directory: %s; cd to a directory", strerror(errno));
     else
         find_read_only(&service);
     if (fleet->hub.answer.length == 0)
