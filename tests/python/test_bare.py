@@ -104,7 +104,7 @@ UNFIT = dict(zip("version none processor full inodes noexec".split(), [
     ("mount -t tmpfs -o size=100k none $HOME; " + NO_OTHER_PLACE,
      "node1 has no directory .*it has no room for .* MB.*agent: Not a directory"),
     ("mount -t tmpfs -o nr_inodes=20 none $HOME; " + NO_OTHER_PLACE,
-     "node1 has no directory .*/.cache/pvm: No space left"),
+     "node1 has no directory .*: No space left|node1 gets no copy .*: No space left"),
     ("mount -t tmpfs -o noexec none $HOME; " + NO_OTHER_PLACE,
      "node1 has no directory .*programs may not run there")]))
 

@@ -108,8 +108,8 @@ static void look_at_mirror(struct mirror_download *download)
 {
     const struct inventory_entry inventory = mirror_offered_inventory(&download->offer);
     struct mirror *mirror = &download->shared.mirror;
-    mirror_open(mirror, download->project, download->offer.total, download->fallback);
-    if (mirror_pin(mirror, &inventory, &download->inventory) < 0)
+    if (mirror_open(mirror, download->project, download->offer.total, download->fallback) < 0 ||
+        mirror_pin(mirror, &inventory, &download->inventory) < 0)
         fail_to_write(download->problem, mirror->path);
     list_lacking(download);
     if (download->has_inventory && download->count == 0 && download->offer.offset)

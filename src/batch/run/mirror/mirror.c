@@ -23,6 +23,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define FILES "/files"
@@ -145,6 +146,14 @@ static bool clear_place(const struct mirror *mirror, uint64_t total_bytes)
     return tree_free_bytes(mirror->path) >= lacking_bytes;
 }
 
+/* Some file systems have no limit, and report no files. */
+static bool takes_files(const char *path)
+{
+    enum { FREE_FILES_MIN = 100 };
+    struct statvfs disk;
+    return statvfs(path, &disk) < 0 || disk.f_files == 0 || disk.f_favail >= FREE_FILES_MIN;
+}
+
 /* A large mirror does not fall back on a place in memory, which the jobs would then lack. */
 static bool choose_place(struct mirror *mirror, const char *name, uint64_t total_bytes)
 {
@@ -155,7 +164,7 @@ static bool choose_place(struct mirror *mirror, const char *name, uint64_t total
     while (!suits && places_make(PLACE_COPIES, &next, name, 0, mirror->path, &refusals)) {
         const bool is_first = ++count == 1 && refusals.length == 0;
         if (is_first || !is_large || !filesystem_is_in_memory(mirror->path))
-            suits = clear_place(mirror, total_bytes);
+            suits = takes_files(mirror->path) && clear_place(mirror, total_bytes);
         if (!suits)
             rmdir(mirror->path);
     }
@@ -172,26 +181,34 @@ static uint64_t boot_of(const char *path)
     return path_key(boot);
 }
 
+static int make_private(const char *path)
+{
+    return mkdir(path, S_IRWXU) == 0 || errno == EEXIST ? 0 : -1;
+}
+
 static const char *own_pin(const struct mirror *mirror, char path[PATH_BYTES])
 {
     return path_format(path, "%s" PINS "%016" PRIx64, mirror->path, mirror->pin_number);
 }
 
-void mirror_open(struct mirror *mirror, const char *project, uint64_t total_bytes,
-                 const char *fallback)
+int mirror_open(struct mirror *mirror, const char *project, uint64_t total_bytes,
+                const char *fallback)
 {
     char name[64], path[PATH_BYTES];
     if (*mirror->path && file_mode(own_pin(mirror, path)) && file_mode(mirror_files(mirror, path)))
-        return;
+        return 0;
     mirror_close(mirror);
-    *mirror = (struct mirror){.project = project, .pin_fd = -1, .pin_number = rand_u64()};
+    *mirror = (struct mirror){
+        .project = project, .pin_fd = -1, .used_fd = -1, .pin_number = rand_u64()};
     str_format(name, sizeof(name), FOLDER_CACHE "/%016" PRIx64, path_key(project));
-    if (!choose_place(mirror, name, total_bytes))
-        tree_make(path_format(mirror->path, "%s/%s", fallback, name));
+    if (!choose_place(mirror, name, total_bytes) &&
+        tree_make(path_format(mirror->path, "%s/%s", fallback, name)) < 0)
+        return -1;
     mirror->used_fd = cache_hold(mirror->path, true);
     mirror->boot = boot_of(mirror->path);
-    mkdir(mirror_files(mirror, path), S_IRWXU);
-    mkdir(path_format(path, "%s" PINS, mirror->path), S_IRWXU);
+    if (make_private(mirror_files(mirror, path)) < 0)
+        return -1;
+    return make_private(path_format(path, "%s" PINS, mirror->path));
 }
 
 /* The recorded size is an upper bound until the next complete pruning. */

@@ -51,9 +51,9 @@ uint64_t mirror_key(const struct inventory_entry *entry);
 const char *folder_key(const struct inventory_entry *entry, char key[FOLDER_KEY_BYTES]);
 
 /* Opens the mirror in the first place that has room for |total_bytes|, or else below the folder
- * |fallback|. An open mirror stays where it is, unless it was deleted. */
-void mirror_open(struct mirror *mirror, const char *project, uint64_t total_bytes,
-                 const char *fallback);
+ * |fallback|. An open mirror stays where it is, unless it was deleted. 0, or -1 with errno. */
+int mirror_open(struct mirror *mirror, const char *project, uint64_t total_bytes,
+                const char *fallback);
 void mirror_close(struct mirror *mirror);
 /* Write the |path| of a version, or of the folder files/, and return it. */
 const char *mirror_path(const struct mirror *mirror, const struct inventory_entry *entry,
