@@ -147,8 +147,9 @@ def test_source_package_to_complete_wheel(box, checkout, pytestconfig):
 def test_git_url_with_an_installed_pvm(box, checkout):
     shutil.copytree(box.build.lib, "prefix/lib", symlinks=True)
     for path, folder in ((box.build.pvmd, "prefix/bin"),
+                         (box.build.pvmd.with_name("pvm-run"), "prefix/bin"),
                          (box.build.folder / "packaging/pvm3.pc", "prefix/lib/pkgconfig")):
-        os.mkdir(folder)
+        os.makedirs(folder, exist_ok=True)
         shutil.copy(path, folder)
     shutil.copytree(box.build.include, "prefix/include")
     os.environ["PKG_CONFIG_PATH"] = str(box.tmp / "prefix/lib/pkgconfig")

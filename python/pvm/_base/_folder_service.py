@@ -93,10 +93,16 @@ class Service:
         self.lock = RLock()
         self._socket, theirs = socket.socketpair()
         self._socket.setblocking(True)  # despite socket.setdefaulttimeout()
-        with theirs:
-            self._process = subprocess.Popen(
-                [program(), "--folder-service", *options.words(), "--"],
-                stdin=theirs.fileno(), stdout=theirs.fileno(), cwd=self.folder)
+        try:
+            with theirs:
+                self._process = subprocess.Popen(
+                    [program(), "--folder-service", *options.words(), "--"],
+                    stdin=theirs.fileno(), stdout=theirs.fileno(), cwd=self.folder)
+        except OSError as error:
+            self._socket.close()
+            raise errors.Error(f"cannot start pvm-run in {self.folder}: {error}; it moves the "
+                               "files of other hosts, and must be installed beside pvmd",
+                               "Executor") from None
         try:
             check(answer := self._read(_TOO_OLD), "Executor")
         except BaseException:

@@ -209,6 +209,17 @@ def test_a_call_runs_again_if_its_host_has_come_back_without_its_files(vm):
     """).out == "1\n"
 
 
+def test_an_installation_without_the_service_is_named(vm):
+    assert "must be installed beside pvmd" in vm.python(HEAD + """
+    from pvm._base import _folder_service
+    _folder_service.program = lambda: "/missing/pvm-run"
+    try:
+        pvm.Executor(hosts=["south"])
+    except pvm.Error as error:
+        print(error)
+    """).out
+
+
 def test_a_repeated_call_may_read_what_its_lost_worker_has_saved(vm):
     assert vm.python(HEAD + """
     print(fresh(sh, "grep -s . saved || { sleep 0.02; echo 7 >saved; kill -9 $PPID; }"))
