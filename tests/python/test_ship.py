@@ -87,7 +87,7 @@ def test_a_venv_travels_once_for_each_content(box):
     assert not list(box.tmp.glob(f"node1/home/pvm-work/**/{_cache.LISTING}"))
 
 
-@only_in_full  # test_current_code.py has the warning about another version
+@only_in_full  # test_current_code.py has the verdict on another version
 def test_a_package_beside_the_venv_does_not_travel(box):
     make_venv(box)
     for top, version in (box.tmp, 2), (box.view_of("node1", ""), 1):
@@ -99,12 +99,13 @@ def test_a_package_beside_the_venv_does_not_travel(box):
     assert told.status == 0 and "note   node1 has" in told.out
     assert "this has numpy 2; " in told.out and "only that" in told.out
     script = """
-        import logging, sys, pvm
-        logging.basicConfig(stream=sys.stdout, format="%(message)s")
+        import pvm
+        def use():
+            import numpy
         with pvm.Executor(1, hosts=["node1"], ship=True) as ex:
-            ex.options(host="node1").submit(exec, "import numpy").result()
+            print(ex.options(host="node1").submit(use).exception() or "", end="")
     """
-    assert ship(box, script).endswith("or into the venv itself, since ship=True sends only that\n")
+    assert "into the venv itself, since ship=True sends only that" in ship(box, script)
     shutil.copytree("site-packages", SITE, dirs_exist_ok=True)
     assert ship(box, script) == ""
 
