@@ -470,6 +470,10 @@ class OriginalBuild:
     helpers = examples = pathlib.Path("/nonexistent")
     lib = pathlib.Path((glob.glob("/usr/lib/*/libpvm3.so.3") + ["/usr/lib/none"])[0]).parent
 
+    @staticmethod
+    def is_linux() -> bool:
+        return True
+
 
 class Original(Pvm):
     """Its tasks ask for direct routes, as a program that wants speed would."""
