@@ -152,6 +152,12 @@ def test_only_what_a_job_has_changed_is_put_back(vm):
     assert vm.read("d/f") == "1\n3\n", "a folder that was made anew is still watched"
 
 
+def test_a_retry_gets_hard_links_of_which_it_has_read_one(vm):
+    vm.sh("echo 0 >one; ln one two")
+    vm.write("job", "#!/bin/sh\necho $PVM_ATTEMPT >>one; cat two >seen; test $PVM_ATTEMPT = 2")
+    vm.sh(f"{RUN} --retries 2 ./job ::: x; cat seen", "0\n1\n2\n")
+
+
 def test_a_copy_on_an_overlay_is_put_back_and_removed(vm, north):
     north.as_root("mkdir -p /tmp/low /tmp/high /tmp/both; mount -t tmpfs none /tmp/low;"
                   "mount -t tmpfs none /tmp/high; mkdir /tmp/high/upper /tmp/high/work;"

@@ -32,6 +32,7 @@ struct attempts {
     /* These maps have the path_key() of names too. */
     struct map empty; /* the files that the attempts on |host| have written empty */
     struct map withheld;
+    struct map twins;    /* the user's files with hard links that the next attempt is sent */
     struct map in_place; /* the files that were last written in the folder itself */
     const char *host; /* of the latest attempt; NULL after a cut, for which no host is to blame */
     /* The attempts in the folder itself whose files are not listed yet. */
@@ -192,6 +193,7 @@ static void forget_job(struct carry_over *carry, uint64_t job)
     map_fini(&attempts->returned);
     map_fini(&attempts->empty);
     map_fini(&attempts->withheld);
+    map_fini(&attempts->twins);
     map_fini(&attempts->in_place);
     mem_free(attempts);
 }
@@ -430,6 +432,16 @@ static void send_names(const struct carry_over *carry, const struct attempts *at
     map_fini(&sent);
 }
 
+static void find_twins(const struct carry_over *carry, struct attempts *attempts)
+{
+    struct stat status;
+    map_fini(&attempts->twins);
+    WORDS_EACH(name, &attempts->names)
+        if (!carry->plan->root && lstat(name, &status) == 0 && S_ISREG(status.st_mode) &&
+            status.st_nlink > 1)
+            set_add(&attempts->twins, path_key(name));
+}
+
 /* The user hears only of the job's own files, and not of all that were written in its time. */
 static bool is_own(const struct carry_over *carry, const struct attempts *attempts,
                    const struct binding *job, const char *name)
@@ -465,7 +477,7 @@ const char *carry_over_send(struct carry_over *carry, struct site *site, const s
     }
     recall_earlier_run(carry, site, job);
     struct attempts *attempts = map_get(&carry->jobs, number);
-    site->withheld = NULL;
+    site->withheld = site->twins = NULL;
     if (!attempts)
         return "";
     spool_clear(&carry->changes, &attempts->changes.spool);
@@ -485,7 +497,9 @@ const char *carry_over_send(struct carry_over *carry, struct site *site, const s
         list_changes_here(carry, attempts, job, true);
     const char *gap = find_gap(carry, attempts, &job->binding);
     send_names(carry, attempts, site, number, *gap != '\0');
+    find_twins(carry, attempts);
     site->withheld = &attempts->withheld;
+    site->twins = &attempts->twins;
     return gap;
 }
 

@@ -65,6 +65,9 @@ struct site {
     struct sender sender;
     struct strbuf offers;       /* run/files/outside_files.h */
     const struct map *withheld; /* from the job that is being sent: run/plan/carry_over.h */
+    /* The same for the files that it has sent with their hard links, which sending one again
+     * would break. */
+    const struct map *twins;
     /* For run/controller/host_folders.h. */
     const struct strbuf *inventory; /* that it is to get; NULL = none */
     struct strbuf shortage;         /* why it has declined that */

@@ -21,10 +21,10 @@ struct search {
     struct renewal *renewal;
     const struct plan *plan;
     const struct binding *job;
-    bool is_output;             /* the word follows a >, so its file is not sent */
-    bool is_common;             /* all jobs have the name that is being looked at */
-    struct map seen;            /* path_key() of names */
-    const struct map *withheld; /* as in struct site */
+    bool is_output;                     /* the word follows a >, so its file is not sent */
+    bool is_common;                     /* all jobs have the name that is being looked at */
+    struct map seen;                    /* path_key() of names */
+    const struct map *withheld, *twins; /* as in struct site */
     struct sender *sender;
     struct strbuf *problem;
 };
@@ -158,7 +158,8 @@ static void add_entry(struct search *search, const struct inventory_entry *entry
          (placement_has_name(name) || (S_ISREG(status.st_mode) && open_file_is_written(name)))))
         return;
     note_renewed(search, name);
-    if (add_outward(search, entry))
+    if (add_outward(search, entry) ||
+        (search->twins && map_get_flags(search->twins, path_key(name))))
         return;
     sender_add_file(search->sender, name, &status, search->job->number, name,
                     (struct file_note){.role = FILE_INPUT, .may_vanish = true});
@@ -322,6 +323,7 @@ int renewal_send(struct renewal *renewal, const struct plan *plan, struct site *
     struct search search = {
         .renewal = renewal, .plan = plan, .job = job, .sender = &sender, .problem = problem};
     search.withheld = site->withheld;
+    search.twins = site->twins;
     sender_init(&sender);
     WORDS_EACH(name, &renewal->edited)
         add_edited(&search, name);
