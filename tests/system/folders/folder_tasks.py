@@ -101,7 +101,7 @@ def judge(site, case, before, wanted, got):
     trial = rules.Trial(case, before, wanted, got)
     rules.check_old_contents(trial)
     written = set(trial.written)
-    if got.status != 0 and COMMON in trial.changes and f"--per-host '{COMMON}'" in got.err:
+    if got.status != 0 and COMMON in trial.changes and f"--per-host '{COMMON}'" in got.said:
         return judge_shared(trial)
     if got.status == 0:
         if trial.events("cleaned") or case.hazard == "full host":
