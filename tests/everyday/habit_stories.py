@@ -27,7 +27,8 @@ STORIES = [
               test -e $1.out || "$HOME/tool" $1 >$1.out
           """}, [r"printf '#!/bin/sh\nsleep 0.5; echo $1\n' >~/tool; chmod +x ~/tool",
                  "ATTEMPTS=2 each ./job {1..6}"], places="alone beside",
-          warnings=["pvm run: north gets no jobs: job . looked for ~/tool, .*"]),
+          warnings=["pvm run: north gets no jobs: job . looked for ~/tool, .*",
+                    r"pvm run: only \S+ can run the jobs, so the run pauses while .*"]),
     Story("skip_the_steps_of_a_failed_attempt", "run detached", {"job": """
               #!/bin/sh
               test -e $1.out || { echo half >$1.out; exit 1; }

@@ -121,7 +121,9 @@ while [ -e "$WITNESS/shut" ]; do sleep 0.05; done
 """
 END = "tell written\n"
 LOSE = 'read -r pid <"$WITNESS/daemon"; kill -9 "$pid"; exec sleep 1000'
-CLEAN = '[ -z "$(find "$WITNESS/tmp-%s/" ! -type d -mtime +%d -delete -print)" ] || tell cleaned -'
+# A cleaner is no part of a job, so it is not watched.
+CLEAN = ('[ -z "$(env -i /usr/bin/find "$WITNESS/tmp-%s/" ! -type d -mtime +%d -delete -print)" ] '
+         '|| tell cleaned -')
 # A job here has its redirect open until the file of another job has come back.
 AWAIT_TABLE = (f"""linger '! [ {TABLE} -ef /dev/stdout ] || """
                f"""[ -n "$(find . -name "{TABLE}.*" -cnewer "$WITNESS/begin")" ]'""")

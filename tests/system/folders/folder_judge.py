@@ -11,7 +11,8 @@ exception for one host excuses only the jobs of that host."""
 import collections
 import re
 
-from folder_case import COMMON, FOLDER, LOG, REPLACED, TABLE, TMPFS_HOST, differences, key_of
+from folder_case import (COMMON, FOLDER, LOG, OWN, REPLACED, TABLE, TMPFS_HOST, differences,
+                         key_of)
 
 BESIDE = r"\.(?:job|failed|earlier)\d+(?:-\d+)?"
 KEPT = re.escape(REPLACED) + r"/(?:[^/]+/(?:changed|removed|failed)/)?"
@@ -181,9 +182,19 @@ def exclusions(said):
             for host in hosts.split(", ")]
 
 
+def misses_file_of_host(trial, host, cause):
+    """pvm-files(7): the verdict is bad if a program misses a file that "only the host's own
+    version of your directory has"."""
+    found = re.match(rf"job \d+ looked for (.*), which only the directory of that name on {host} ",
+                     cause)
+    return found and trial.case.states[host] in OWN and found[1] not in trial.before
+
+
 def check_hosts(trial):
     case = trial.case
     for host, cause in exclusions(trial.got.said):
+        if misses_file_of_host(trial, host, cause):
+            continue
         refusal = find_refusal(case, host)
         if not refusal or not re.match(refusal[1], cause):
             raise Wrong("a host is refused for a cause that it has not", host, cause)

@@ -119,6 +119,9 @@ def judge(site, case, before, wanted, got):
         trial.expect(f"{case.target}: a cleaner has removed files", "a cleaner is not announced")
         check_others(trial, case.target)
         return {"failed: a cleaner"}
+    if case.way == "executor" and case.open_names and trial.says("has the file of that name open"):
+        rules.check_strangers(trial)
+        return {"failed: a call has changed an open file"}
     if case.hazard != "lost" or not trial.events("struck"):
         raise Wrong("an unexpected failure")
     keys = written & check_others(trial, case.target)

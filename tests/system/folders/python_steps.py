@@ -196,6 +196,12 @@ class Case:
         for name in wanted - set(host_names()):
             pvm.add_hosts(name + " slurm=6" * (name == "gate"))
 
+    def misses_file_of_host(self, said):
+        """pvm-files(7): the verdict is bad if a program misses a file that "only the host's own
+        version of your directory has"."""
+        found = re.search("looked for (.*), which only the directory of that name on north ", said)
+        return found and found[1] in self.stale and not os.path.lexists(found[1])
+
     def play(self, warnings):
         """Returns the kind of outcome."""
         os.chdir(self.folder)
@@ -206,7 +212,8 @@ class Case:
                 self.work(ex)
             self.compare()
         except pvm.Error as error:
-            is_refused = bool(self.left_out and re.search(REFUSAL, str(error)))
+            is_refused = bool(self.left_out and re.search(REFUSAL, str(error)) or
+                              self.misses_file_of_host(str(error)))
             assert is_refused, error
         told = [record.getMessage() for record in warnings.buffer]
         assert is_refused or not told, told

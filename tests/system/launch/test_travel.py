@@ -51,6 +51,8 @@ STATES = ["absent", "same", "stale", "other user"]
 FAULTS = [None, None, None, "power cut", "read-only cache", "compiled again", "host killed"]
 # These faults may end a command, with these words.
 ERRORS = {"compiled again": "it has changed meanwhile", "host killed": 'south"? was lost'}
+# pvm-files(7): the verdict is bad if a program reads a file that you have with other contents.
+STALE = r"it uses its own \S+/libbuild.so .* differs from yours"
 
 
 class User(Desk):
@@ -178,7 +180,9 @@ def judge(outcome, keeps_own, states, fault, new):
             assert keeps_own and re.search(host + r'(, \w+)*"?: it uses its own ', said), outcome
         else:  # here the task may have begun before the compiler, and read its files later
             assert build == new or (host, fault) == ("here", "compiled again"), outcome
-    if status and fault in ERRORS:
+    if status and keeps_own and "stale" in states.values() and re.search(STALE, said):
+        assert status == 255 and len(results) < 3, outcome
+    elif status and fault in ERRORS:
         assert status in (1, 255) and len(results) <= 3 and re.search(ERRORS[fault], said), outcome
     else:
         assert status == 0 and len(results) == 3, outcome

@@ -226,7 +226,7 @@ def replace_member(user, draw, folder, line, files, seed):
         return re.findall("(<.*>)@", await_team())
     finally:
         job.terminate()
-        job.communicate(timeout=pvmtest.STEP_LIMIT_S)
+        print(line, *job.communicate(timeout=pvmtest.STEP_LIMIT_S), sep="\n")
 
 
 def judge(ended, wanted, line, state, variables):

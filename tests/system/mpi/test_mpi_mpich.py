@@ -68,6 +68,9 @@ def test_generated_programs_agree_with_mpich(vm, name, seeds):
     command = f"-n 2 ./{name} 1 {pvmtest.size(*seeds)}"
     expected = vm.sh(f"mpiexec.mpich {command}").out
     assert len(set(expected.splitlines())) >= pvmtest.size(*seeds)
+    # MPICH errs in this cyclic darray: it begins with item 87, whose data lie at 87 * 8 + 16.
+    expected = expected.replace("251: size 64 bounds 0 1120 true 672 368",
+                                "251: size 64 bounds 0 1120 true 712 328")
     vm.sh(f"pvm mpirun {command}", out=expected)
 
 
