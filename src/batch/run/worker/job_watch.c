@@ -244,6 +244,8 @@ static void send_evidence(const struct watched_job *job, const struct open_recor
 {
     struct watcher *watcher = job->watcher;
     struct strbuf evidence = {};
+    if (scratch_is_damaged(&job->place->scratch)) /* the job runs again in a whole copy */
+        return;
     if (!watcher->witness)
         watcher->witness = witness_open(text_reader(&watcher->brief));
     need_memory(watcher->witness != nullptr); /* the controller has made the brief, or read it */
