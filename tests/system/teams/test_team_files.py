@@ -131,6 +131,21 @@ def test_an_unusual_write_is_no_edit(vm, writer, place):
 
 
 @pytest.mark.faults
+@pytest.mark.parametrize("runner", ["", "env A=1"])
+def test_a_restart_runs_the_first_version_of_an_edited_program(vm, runner):
+    vm.write("job", """
+        #!/bin/sh
+        [ -e ../failed ] && { echo first; exec ./team_files a series; }
+        FAIL=5 ./team_files a series; touch ../failed
+        until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$
+    """)
+    job = vm.begin(f"{PVM} -np 1 {runner} ./job")
+    pvmtest.wait_until((vm.home / "failed").exists, "the fault")
+    vm.sh("sed s/first/other/ job >../new; cat ../new >job; touch ../edited")
+    vm.end(job, "first\n", err="from commit 1")
+
+
+@pytest.mark.faults
 def test_a_large_input_that_the_job_touches_is_no_changed_input(vm):
     vm.sh("truncate -s 70M large; touch -d 2001-01-01 large")
     vm.sh(reading("[ -e ../failed ] || { head -c1 large >/dev/null; touch large ../failed; "

@@ -34,7 +34,7 @@ enum { BIT_OTHER_STREAM = 1, BIT_KNOWS_USES = 2 };
 
 struct input_file {
     enum input_state state;
-    bool is_used, is_new;
+    bool is_used, is_new, is_kept;
     bool is_old_output, is_written; /* see inputs_note_old_output() */
     uint64_t length, mtime_ns;      /* at the last start */
     uint64_t digest;                /* at the first; 0 = it was not read */
@@ -235,6 +235,14 @@ static void excuse_other_names(struct inputs *inputs)
     map_fini(&outputs);
 }
 
+void inputs_note_kept(struct inputs *inputs, const char *name)
+{
+    const uint64_t identity = identity_of(name);
+    MAP_EACH(struct input_file, file, &inputs->files)
+        if (file->state != INPUT_IS_OUTPUT && identity_of(file->name) == identity)
+            file->is_kept = true;
+}
+
 void inputs_compare(struct inputs *inputs, uint64_t ended_ns, bool may_have_moved)
 {
     char directory[PATH_BYTES];
@@ -294,7 +302,7 @@ static void list_files(const struct inputs *inputs, enum relevance relevance, st
 {
     size_t count = 0;
     MAP_EACH(const struct input_file, file, &inputs->files)
-        if (relevance_of(inputs, file) == relevance && ++count <= NAMED_MAX)
+        if (!file->is_kept && relevance_of(inputs, file) == relevance && ++count <= NAMED_MAX)
             text_addf(text, "%s%s%s", text->length > 0 ? ", " : "", file->name,
                       is_missing_outside(file) ? " (missing on this host)" : "");
     if (count > NAMED_MAX)

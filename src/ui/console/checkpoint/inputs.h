@@ -44,6 +44,8 @@ void inputs_note_old_output(struct inputs *inputs, const char *name, bool is_wri
 void inputs_note_use(struct inputs *inputs, const char *name);
 /* The same if the job has also changed its mode or times. */
 void inputs_note_touch(struct inputs *inputs, const char *name);
+/* The tasks get the first version of this file, so only a later pvm names its changes. */
+void inputs_note_kept(struct inputs *inputs, const char *name);
 /* True if the file is an input, and had this size and time at the last start. */
 bool inputs_has(const struct inputs *inputs, const char *name, uint64_t length, uint64_t mtime_ns);
 /* True if the file is known, and is as at the first start. */
