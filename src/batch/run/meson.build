@@ -65,7 +65,7 @@ if have_os
     'worker/eviction.c', 'worker/way_out.c', 'worker/worker.c', 'worker/workplace.c',
     'copies/agent.c', 'copies/arrivals.c', 'copies/entry.c', 'copies/first_change.c',
     'copies/fleet.c', 'copies/host_copy.c', 'copies/live_tree.c', 'copies/offer.c',
-    'copies/held_files.c', 'copies/losses.c', 'copies/part.c', 'copies/service.c', 'copies/visit.c',
+    'copies/held_files.c', 'copies/part.c', 'copies/service.c', 'copies/visit.c',
     'copies/sharing.c', 'copies/sharing_rule.c', 'copies/site.c', 'copies/site_report.c',
     'copies/hub.c', 'copies/usage.c', 'copies/verdicts.c', 'copies/versions.c',
     'output/committer.c', 'output/last_output.c', 'output/pending_file.c',

@@ -46,4 +46,10 @@ const struct site_report *fleet_report_of(const struct fleet *fleet, uint32_t si
 uint32_t fleet_place_of(const struct fleet *fleet, uint32_t site);
 const char *fleet_host_of(const struct fleet *fleet, uint32_t site);
 
+/* After files were fetched: names the places in which others remain. */
+void fleet_explain_lost_files(struct fleet *fleet, const char *hosts);
+/* After |hosts| were judged. A host that has come back has a new copy; if |spares_returned|, its
+ * old one is no failure. */
+void fleet_explain_losses(struct fleet *fleet, const char *hosts, bool spares_returned);
+
 #endif

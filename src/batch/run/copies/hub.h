@@ -44,7 +44,7 @@ struct hub {
 /* Adds a word to the answer, unless that has it. A |host| that is not NULL makes it a pair. */
 void hub_answer(struct hub *hub, enum folder_answer code, const char *host, const char *text);
 /* Answers with a FOLDER_FAILURE. */
-PRINTF_LIKE(2, 3) void hub_fail(struct hub *hub, const char *format, ...);
+void hub_fail(struct hub *hub, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Puts the user's software into the address, if the launcher has asked for that. */
 void hub_offer_software(struct hub *hub);
 

@@ -6,7 +6,6 @@
 #include "os/clock.h"
 #include "publish/host_table.h"
 #include "run/copies/fleet.h"
-#include "run/copies/losses.h"
 #include "run/copies/part.h"
 #include "run/copies/sharing.h"
 #include "run/copies/verdicts.h"
@@ -258,7 +257,7 @@ static void sync_copies(struct service *service, const char *hosts)
     replaced_trim_synced();
     fleet_recall(&service->fleet, RECALL_ENDS | RECALL_ONLY_CLOSED);
     renew_copies(service);
-    losses_explain_files(&service->fleet, hosts);
+    fleet_explain_lost_files(&service->fleet, hosts);
     FLEET_EACH(copy, &service->fleet)
     {
         answer_clashes(copy);
@@ -370,7 +369,7 @@ static void store_pending(struct fleet *fleet)
  * to store the last one, its files come first, because the next changes build on them. */
 static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *hosts)
 {
-    losses_explain_files(fleet, hosts);
+    fleet_explain_lost_files(fleet, hosts);
     if (*folder_answer_find(&fleet->hub.answer, FOLDER_FAILURE))
         return;
     store_pending(fleet);
@@ -378,13 +377,13 @@ static void begin_checkpoint(struct fleet *fleet, unsigned flags, const char *ho
     fleet_recall(fleet, RECALL_CHECKPOINT | flags);
     sharing_find(fleet, true);
     sharing_answer(fleet);
-    losses_explain_files(fleet, hosts);
+    fleet_explain_lost_files(fleet, hosts);
 }
 
 static void store_checkpoint(struct fleet *fleet)
 {
     store_pending(fleet);
-    losses_explain_files(fleet, "");
+    fleet_explain_lost_files(fleet, "");
     versions_answer_pieces(fleet);
 }
 
@@ -445,7 +444,7 @@ static void end_copies(struct service *service, const char *hosts)
     fleet_close(fleet);
     store_pending(fleet);
     fleet_answer_lost_directory(fleet);
-    losses_explain_files(fleet, hosts);
+    fleet_explain_lost_files(fleet, hosts);
     verdicts_read_own_site(&fleet->hub, true);
     if (fleet->hub.has_used_copy && !service->hides_edits)
         warn_of_edits(service);
@@ -486,10 +485,10 @@ static void obey_request(struct service *service, char *verb)
         offer_note_result(&fleet->hub.origin.offer, hosts);
     } else if (str_equal(verb, "judge")) {
         judge_hosts(fleet, hosts);
-        losses_explain_hosts(fleet, hosts, false);
+        fleet_explain_losses(fleet, hosts, false);
     } else if (str_equal(verb, "settle")) {
         settle_hosts(fleet, hosts);
-        losses_explain_hosts(fleet, hosts, true);
+        fleet_explain_losses(fleet, hosts, true);
     } else if (str_equal(verb, "explain")) {
         ask_causes(fleet, hosts);
     } else if (str_equal(verb, "discard")) {
@@ -510,7 +509,7 @@ static void obey_request(struct service *service, char *verb)
             fetch_held(fleet);
         else
             fleet_recall(fleet, RECALL_ENDS);
-        losses_explain_files(fleet, hosts);
+        fleet_explain_lost_files(fleet, hosts);
     } else if (str_equal(verb, "sync")) {
         sync_copies(service, hosts);
     } else if (str_equal(verb, "end") || str_equal(verb, "abort")) {
