@@ -380,9 +380,12 @@ void inputs_write(const struct inputs *inputs, struct wr *out)
     wr_u32(out, (uint32_t)inputs->files.count);
     MAP_EACH(const struct input_file, file, &inputs->files) {
         written_put_string(out, file->name);
-        wr_u8(out, (uint8_t)(file->state | (file->is_used ? BIT_USED : 0) |
-                             (file->is_new ? BIT_NEW : 0) | (file->is_written ? BIT_WRITTEN : 0) |
-                             (file->is_old_output ? BIT_OLD_OUTPUT : 0)));
+        unsigned state = file->state;
+        state |= file->is_used ? BIT_USED : 0;
+        state |= file->is_new ? BIT_NEW : 0;
+        state |= file->is_written ? BIT_WRITTEN : 0;
+        state |= file->is_old_output ? BIT_OLD_OUTPUT : 0;
+        wr_u8(out, (uint8_t)state);
         wr_u64(out, file->length);
         wr_u64(out, file->mtime_ns);
         wr_u64(out, file->digest);
