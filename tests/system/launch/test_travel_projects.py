@@ -6,6 +6,7 @@ namesakes. Each file prints its identity when it is loaded. The oracle is the sa
 caller's computer. PVM_TEST_SEEDS=FIRST-LAST chooses the seeds.
 
 Nothing is compiled for a case: its files are copies of two templates, with other strings."""
+import contextlib
 import os
 import random
 import re
@@ -205,9 +206,10 @@ def files_of_host(state, files, seed):
 
 def replace_member(user, draw, folder, line, files, seed):
     """Starts a team, compiles a part of the project again on some hosts, and kills a member.
-    Returns what its replacement has loaded."""
+    Returns what its replacement has loaded, or None after the verdict of pvm-files(7) on "a file
+    that you change after its use, but before the comparison"."""
     job = user.popen(["bash", "-c", line], cwd=user.tmp / folder)
-    lines = pvmtest.Lines(job)
+    lines, rebuilt = pvmtest.Lines(job), set()
 
     def await_team():
         said = ""
@@ -222,11 +224,18 @@ def replace_member(user, draw, folder, line, files, seed):
                 # The placeholder of --same-path is inaccessible, and Path.is_file() would raise.
                 if os.path.isfile(path) and not path.is_symlink():
                     path.write_bytes(path.read_bytes().replace(b"new %d" % seed, b"mod %d" % seed))
+                    rebuilt.add(path.name)
         os.kill(int(draw.choice(sorted(pids))), signal.SIGKILL)
-        return re.findall("(<.*>)@", await_team())
+        with contextlib.suppress(pvmtest.Failure):
+            return re.findall("(<.*>)@", await_team())
+        job.wait(pvmtest.STEP_LIMIT_S)
     finally:
         job.terminate()
-        print(line, *job.communicate(timeout=pvmtest.STEP_LIMIT_S), sep="\n")
+        out, said = job.communicate(timeout=pvmtest.STEP_LIMIT_S)
+        print(line, out, said, sep="\n")
+    used = re.search(r"a task used ~/\S*/(\S+) on north, which differs from yours", said.decode())
+    assert job.returncode != 0 and used and used[1] in rebuilt
+    return None
 
 
 def judge(ended, wanted, line, state, variables):
@@ -280,7 +289,7 @@ def test_drawn_case(user, seed):
             assignment = variables[len("export "):-len("; ")]
             line = line[len(variables):].replace("A=1", assignment)
         got = replace_member(user, draw, folder, line, files, seed)
-        assert got == [wanted[0][1]], line
+        assert got in ([wanted[0][1]], None), line
     else:
         judge(user.run_in(folder, line), wanted, line, state, variables)
     shutil.rmtree(user.tmp / folder)

@@ -146,7 +146,8 @@ void verdicts_take_report(struct hub *hub, const struct reporter *reporter, stru
     usage_take(&hub->usage, report, reporter->place, bytes);
     if (rd_left(&evidence) == 0)
         return;
-    judge_evidence(hub->judge, reporter->host, evidence, &findings);
+    judge_evidence_at(hub->judge, reporter->host, evidence,
+                      (uint64_t)(report->now_us + report->most_offset_us), &findings);
     answer_findings(hub, reporter, &findings);
     store_deferred(hub, &findings.deferred);
     findings_fini(&findings);

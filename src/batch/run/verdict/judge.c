@@ -248,13 +248,16 @@ static enum fault judge_contents(struct trial *trial)
     if (!trial->exists || !is_hers(trial->judge, fact->path, &trial->status) ||
         ignore_is_secret(fact->path, false))
         return FAULT_NONE;
+    const bool is_newer = (uint64_t)timespec_ns(trial->status.st_ctim) / NS_PER_US >
+                          MAX_OF(trial->used_us, trial->judge->brief.began_us);
+    const enum fault difference = is_newer ? FAULT_CHANGED_SINCE : FAULT_DIFFERS;
     if (!S_ISREG(trial->status.st_mode) || (uint64_t)trial->status.st_size != fact->size_bytes)
-        return FAULT_DIFFERS;
+        return difference;
     if (fact->kind == FACT_LOOK)
         return FAULT_NONE;
     if (!digest_is_known(fact->digest))
         return FAULT_UNCOMPARED;
-    return digest_equal(digest_here(trial), fact->digest) ? FAULT_NONE : FAULT_DIFFERS;
+    return digest_equal(digest_here(trial), fact->digest) ? FAULT_NONE : difference;
 }
 
 /* ---- listings ---- */
@@ -517,10 +520,9 @@ static enum verdict accuse(const struct judge *judge, const struct accusation *a
     return is_read ? VERDICT_BAD_READ : VERDICT_BAD;
 }
 
-enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evidence,
-                            struct findings *findings)
+enum verdict judge_evidence_at(struct judge *judge, const char *host, struct rd evidence,
+                               uint64_t given_us, struct findings *findings)
 {
-    const uint64_t now = clock_wall_us();
     enum verdict verdict = VERDICT_GOOD;
     struct fact software;
     const bool has_offer = fact_find(evidence, FACT_SOFTWARE, &software);
@@ -533,7 +535,8 @@ enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evi
             .host = host,
             .software = has_offer ? &software : nullptr,
             .name = path_below(fact.path, judge->brief.directory.text),
-            .used_us = fact.flags & FACT_IS_DATED ? fact.time_us : now - MIN_OF(fact.time_us, now)};
+            .used_us = fact.flags & FACT_IS_DATED ? fact.time_us
+                                                  : given_us - MIN_OF(fact.time_us, given_us)};
         if (!trial.name)
             fact.flags &= ~(unsigned)FACT_IS_INSIDE;
         const enum fault fault = try_fact(&trial, &findings->deferred);
@@ -552,4 +555,10 @@ enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evi
     const struct fact damage = {.kind = FACT_GAP, .path = "/", .detail = "its report is damaged"};
     const struct accusation gap = {.fault = FAULT_GAP, .fact = &damage, .host = host, .detail = ""};
     return accuse(judge, &gap, findings);
+}
+
+enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evidence,
+                            struct findings *findings)
+{
+    return judge_evidence_at(judge, host, evidence, clock_wall_us(), findings);
 }

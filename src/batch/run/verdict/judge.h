@@ -52,6 +52,10 @@ const struct strbuf *judge_brief(const struct judge *judge);
  * VERDICT_BAD_READ, because the work may then be right elsewhere. */
 enum verdict judge_evidence(struct judge *judge, const char *host, struct rd evidence,
                             struct findings *findings);
+/* The same for evidence that the witness gave no later than |given_us| since 1970, by this
+ * computer's clock. A file that she has made while it was on its way was not missed. */
+enum verdict judge_evidence_at(struct judge *judge, const char *host, struct rd evidence,
+                               uint64_t given_us, struct findings *findings);
 void findings_fini(struct findings *findings);
 
 #endif

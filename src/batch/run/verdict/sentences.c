@@ -14,6 +14,8 @@
 static const char *const patterns[] = {
     [FAULT_DIFFERS] = "used %F on %H, which differs from yours; %S, or let each host use its own "
                       "with %P",
+    [FAULT_CHANGED_SINCE] = "used %F on %H, which differs from yours, but you have changed yours "
+                            "since; %S, or let each host use its own with %P",
     [FAULT_UNCOMPARED] = "used %F on %H, which could not be compared with yours; %S, or let each "
                          "host use its own with %P",
     [FAULT_MISSING] = "looked for %F, which you have and %H lacks; %S, or do without it with %P",

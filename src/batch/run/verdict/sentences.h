@@ -9,6 +9,7 @@ enum fault {
     FAULT_NONE,
     /* A file outside the copy: */
     FAULT_DIFFERS,
+    FAULT_CHANGED_SINCE,
     FAULT_UNCOMPARED,
     FAULT_MISSING,
     FAULT_MISSING_SECRET,

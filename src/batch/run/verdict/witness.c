@@ -144,7 +144,8 @@ static unsigned flags_of_result(const struct use *use)
                : 0;
 }
 
-/* Until the work has ended, it may still make the file. */
+/* Until the work has ended, it may still make the file. On a shared disk she may have made it, as
+ * for a program that waits for it. */
 static void tell_miss(const struct hearing *hearing, const struct use *use)
 {
     const char *own_project = hearing->around.scene->own_project;
@@ -160,6 +161,8 @@ static void tell_miss(const struct hearing *hearing, const struct use *use)
     } else if (use->region == REGION_INSIDE && own_project &&
                file_exists_in(own_project, use->name)) {
         fact.flags |= FACT_IN_OWN_PROJECT;
+    } else if (use->region != REGION_INSIDE && access(use->here, F_OK) == 0) {
+        fact.flags |= FACT_WAS_MADE;
     }
     fact_write(&fact, hearing->evidence);
 }

@@ -29,6 +29,10 @@ struct story {
     const char *per_host;
     bool is_bare, is_fatal;
     bool shares_d; /* bob/d is ann/d, and another job rewrites its k before the trial */
+    /* Files as above, which are written after the uses. The judge believes that the uses came
+     * later still, unless it |is_told_the_time| of the evidence. */
+    const char *later;
+    bool is_told_the_time;
 };
 
 #define NUMPY(home, version)                                                                       \
@@ -55,6 +59,26 @@ static const struct story stories[] = {
      .files = "ann/.Rprofile",
      .uses = "r~/.Rprofile",
      .message = "--read-only ~/.Rprofile"},
+    {.what = "an awaited file on a shared disk",
+     .files = "ann/d/",
+     .uses = "l~/d/stop",
+     .later = "ann/d/stop bob/d/stop"},
+    {.what = "a miss of a file that she has made during the run",
+     .files = "ann/d/",
+     .uses = "l~/d/k",
+     .later = "ann/d/k",
+     .message = "which you have and north lacks"},
+    {.what = "one that she makes while the evidence travels",
+     .files = "ann/d/",
+     .uses = "l~/d/k",
+     .later = "ann/d/k",
+     .is_told_the_time = true},
+    {.what = "a file that she changes after its use",
+     .files = "ann/k=1 bob/k=1",
+     .uses = "r~/k",
+     .later = "ann/k=2",
+     .is_told_the_time = true,
+     .message = "you have changed yours since"},
     {.what = "a miss at home too", .files = "", .uses = "r~/k r^k rk"},
     {.what = "a miss beside the copy",
      .files = "ann/settings.sh",
@@ -195,31 +219,46 @@ static void play(struct open_record *record, const char *use)
         unlink(path);
 }
 
-static void set_stage(const struct story *story)
+static void make_files(const char *files)
 {
     char words[PATH_BYTES], *rest;
-    file_remove_tree(top);
-    tree_make(copy);
-    path_format(words, "ann/project/ bob/ %s", story->files);
+    str_copy(words, sizeof(words), files);
     for (char *word = strtok_r(words, " ", &rest); word; word = strtok_r(nullptr, " ", &rest))
         make_file(word);
-    CHECK(!story->shares_d || symlink("../ann/d", path_format(words, "%s/bob/d", top)) == 0);
 }
 
 /* The clock of files is coarse. */
-static void play_another_job(void)
+static void await_clock_of_files()
 {
     char path[PATH_BYTES];
     const uint64_t now_us = clock_wall_us();
     struct stat status;
-    unlink(path_format(path, "%s/ann/d/journal", top));
-    path_format(path, "%s/ann/d/k", top);
+    path_format(path, "%s/clock", top);
     do
-        CHECK(truncate(path, 1) == 0 && chmod(path, 0600) == 0 && stat(path, &status) == 0);
-    while ((uint64_t)timespec_ns(status.st_ctim) / NS_PER_US <= now_us);
+        CHECK(file_replace(path, "", 0, 0) == 0 && stat(path, &status) == 0);
+    while (file_birth_us(path, &status) <= now_us);
 }
 
-static void gather(const struct story *story, const struct judge *judge, struct strbuf *evidence)
+static void set_stage(const struct story *story)
+{
+    char words[PATH_BYTES];
+    file_remove_tree(top);
+    tree_make(copy);
+    make_files(path_format(words, "ann/project/ bob/ %s", story->files));
+    CHECK(!story->shares_d || symlink("../ann/d", path_format(words, "%s/bob/d", top)) == 0);
+}
+
+static void play_another_job(void)
+{
+    char path[PATH_BYTES];
+    await_clock_of_files();
+    unlink(path_format(path, "%s/ann/d/journal", top));
+    CHECK(truncate(path_format(path, "%s/ann/d/k", top), 1) == 0);
+}
+
+/* Returns the time of the |evidence|, as the judge is to see it. */
+static uint64_t gather(const struct story *story, const struct judge *judge,
+                       struct strbuf *evidence)
 {
     char words[PATH_BYTES], home[PATH_BYTES], old[PATH_BYTES], *rest;
     const char *const environment[] = {path_format(home, "HOME=%s/bob", top), nullptr};
@@ -236,12 +275,20 @@ static void gather(const struct story *story, const struct judge *judge, struct 
         play(record, word);
         witness_testify(witness, &scene, record, false, evidence);
     }
+    const uint64_t used_us = clock_wall_us();
+    if (story->later) {
+        await_clock_of_files();
+        make_files(story->later);
+    }
     witness_testify(witness, &scene, record, true, evidence);
     const size_t length = evidence->length;
     witness_testify(witness, &scene, record, true, evidence);
     CHECK(evidence->length == length);
     witness_close(witness);
     mem_free(record);
+    if (story->is_told_the_time)
+        return used_us;
+    return clock_wall_us() + (story->later ? 600 * US_PER_S : 0);
 }
 
 static bool is_expected(const struct story *story, const struct findings *findings)
@@ -264,14 +311,14 @@ static void tell(const struct story *story)
         &(struct judge_plan){.directory = path_format(directory, "%s/ann/project", top),
                              .per_host = &per_host,
                              .is_detached = true});
-    gather(story, judge, &evidence);
+    const uint64_t given_us = gather(story, judge, &evidence);
     if (story->shares_d)
         play_another_job();
-    judge_evidence(judge, "north", text_reader(&evidence), &direct);
+    judge_evidence_at(judge, "north", text_reader(&evidence), given_us, &direct);
 
     struct judge *away = judge_open_away(text_reader(judge_brief(judge)), false);
     struct judge *later = judge_open_away(text_reader(judge_brief(judge)), true);
-    judge_evidence(away, "north", text_reader(&evidence), &detached);
+    judge_evidence_at(away, "north", text_reader(&evidence), given_us, &detached);
     judge_evidence(later, "north", text_reader(&detached.deferred), &detached);
     if (!OK(is_expected(story, &direct) && is_expected(story, &detached), story->what))
         printf("# %s\n# %s\n", strbuf_text(&direct.messages), strbuf_text(&detached.messages));
