@@ -50,7 +50,7 @@ enum fact_kind {
 enum fact_flag {
     FACT_IS_INSIDE = 1,           /* it was used in the copy, and not by its absolute path */
     FACT_IS_BARE = 2,             /* there, or beside the copy, only a part of her files was sent */
-    FACT_WAS_MADE = 4,            /* after the miss, it has been created there */
+    FACT_WAS_MADE = 4,            /* after the miss, the programs have created it */
     FACT_IN_OWN_PROJECT = 8,      /* the host's own version of her directory has it */
     FACT_IS_DATED = 16,           /* |time_us| is since 1970 */
     FACT_IS_OF_PROGRAM = 32,      /* every host would have this gap */
@@ -80,7 +80,7 @@ struct fact {
     uint64_t time_us;   /* so long before it was reported */
     uint64_t size_bytes;
     struct digest digest;
-    struct file_identity identity; /* with a size */
+    struct file_identity identity; /* with a size, and of a missed file that has come since */
 };
 
 void fact_write(const struct fact *fact, struct strbuf *evidence);

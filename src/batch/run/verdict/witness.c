@@ -161,8 +161,8 @@ static void tell_miss(const struct hearing *hearing, const struct use *use)
     } else if (use->region == REGION_INSIDE && own_project &&
                file_exists_in(own_project, use->name)) {
         fact.flags |= FACT_IN_OWN_PROJECT;
-    } else if (use->region != REGION_INSIDE && access(use->here, F_OK) == 0) {
-        fact.flags |= FACT_WAS_MADE;
+    } else if (use->region != REGION_INSIDE) {
+        fact.identity = file_identity_find(use->here);
     }
     fact_write(&fact, hearing->evidence);
 }
