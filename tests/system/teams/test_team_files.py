@@ -131,18 +131,26 @@ def test_an_unusual_write_is_no_edit(vm, writer, place):
 
 
 @pytest.mark.faults
-@pytest.mark.parametrize("runner", ["", "env A=1"])
-def test_a_restart_runs_the_first_version_of_an_edited_program(vm, runner):
+@pytest.mark.parametrize("command, is_kept", [
+    ("./shell", True), ("env A=1 ./shell", True), ("../env A=1 ./shell", False), ("./job", False)])
+def test_a_restart_runs_the_first_build_or_is_refused(vm, command, is_kept):
+    """The first version of a script would run from the cache, without the files beside it."""
     vm.write("job", """
         #!/bin/sh
-        [ -e ../failed ] && { echo first; exec ./team_files a series; }
-        FAIL=5 ./team_files a series; touch ../failed
-        until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$
+        exec sh "$@"
     """)
-    job = vm.begin(f"{PVM} -np 1 {runner} ./job")
+    vm.sh("cp /bin/sh shell; cp /usr/bin/env ..")
+    script = """[ -e ../failed ] && { echo first; exec ./team_files a series; }
+        FAIL=5 ./team_files a series; touch ../failed
+        until [ -e ../edited ]; do sleep 0.05; done; kill -9 $$"""
+    job, program = vm.begin(f"{PVM} -np 1 {command} -c '{script}'"), command.split("/")[-1]
     pvmtest.wait_until((vm.home / "failed").exists, "the fault")
-    vm.sh("sed s/first/other/ job >../new; cat ../new >job; touch ../edited")
-    vm.end(job, "first\n", err="from commit 1")
+    vm.sh(f"cp /bin/false ../new; mv ../new {program}; touch ../edited" if program == "shell" else
+          "echo '# a comment' >>job; touch ../edited")
+    if is_kept:
+        vm.end(job, "first\n", err="from commit 1")
+    else:
+        assert changes(vm.end(job, "", status=1)) == [program]
 
 
 @pytest.mark.faults

@@ -136,8 +136,9 @@ class Run:
         self.reader = threading.Thread(target=self.read_output, daemon=True)
         self.reader.start()
         pvmtest.wait_until(self.is_whole, "the team has formed")
-        own.unlink()
-        write(own, "#!/bin/sh\necho another build\n")
+        if not (self.restarts and self.wrapper == "a script"):  # a restart would refuse it
+            own.unlink()
+            write(own, "#!/bin/sh\necho another build\n")
 
     def read_output(self):
         for line in self.job.stdout:

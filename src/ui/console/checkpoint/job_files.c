@@ -3,7 +3,6 @@
  * closed files that were written after the commit, and the hosts roll the open ones back. */
 #include "console/checkpoint/job_files.h"
 
-#include "base/command_words.h"
 #include "base/each.h"
 #include "base/folder_service.h"
 #include "base/hash.h"
@@ -398,25 +397,13 @@ bool job_files_open(struct job_files *files, const struct checkpoint_store *stor
     return review_files(files, !knows_inputs, store->found.version ? store->ended_ns : UINT64_MAX);
 }
 
-/* The daemons keep the first word, and a program with a path behind a runner such as env. */
-static void note_kept_programs(struct job_files *files)
+/* The daemons keep the program of the |build|. A script that they keep would run from their cache,
+ * and so miss the files beside it. */
+bool job_files_restart(struct job_files *files, const struct strbuf *build)
 {
-    struct command_reader reader = {};
-    enum word_role role = command_read(&reader, files->program);
-    inputs_note_kept(&files->inputs, files->program);
-    if (role != WORD_RUNNER)
-        return;
-    for (char **word = files->arguments; *word && role != WORD_PROGRAM && role != WORD_SCRIPT;
-         word++) {
-        role = command_read(&reader, *word);
-        if (role == WORD_PROGRAM && strchr(*word, '/'))
-            inputs_note_kept(&files->inputs, *word);
-    }
-}
-
-bool job_files_restart(struct job_files *files)
-{
-    note_kept_programs(files);
+    struct program program;
+    if (program_read(&program, build->text, build->length) && *program.kind)
+        inputs_note_kept(&files->inputs, program.files->name);
     job_files_finish(files);
     read_outputs(files);
     if (!review_files(files, false, UINT64_MAX))

@@ -39,8 +39,8 @@ bool job_files_open(struct job_files *files, const struct checkpoint_store *stor
                     const char *program, char **arguments, bool is_forced);
 /* Then rolls the outputs back. */
 void job_files_begin(struct job_files *files);
-/* Both before each later start. */
-bool job_files_restart(struct job_files *files);
+/* Both before each later start. |build| is that of saver_build(). */
+bool job_files_restart(struct job_files *files, const struct strbuf *build);
 /* Call now and then while the members run. After a restart it may wait for the hosts. */
 void job_files_tick(struct job_files *files);
 /* Call when the members have ended, if the hosts can still be asked. */

@@ -352,7 +352,8 @@ static int run_until_done(struct console *console, struct launch *launch, int co
         if (!launch->has_loss || !begin_restart(launch))
             return status;
         job_hosts_readd(&launch->hosts);
-        if (launch->saver && !job_files_restart(saver_files(launch->saver)))
+        if (launch->saver &&
+            !job_files_restart(saver_files(launch->saver), saver_build(launch->saver)))
             return 1;
         if (launch->mpirun && !mpirun_place_again(launch))
             return 1;
