@@ -121,9 +121,10 @@ while [ -e "$WITNESS/shut" ]; do sleep 0.05; done
 """
 END = "tell written\n"
 LOSE = 'read -r pid <"$WITNESS/daemon"; kill -9 "$pid"; exec sleep 1000'
-# A cleaner is no part of a job, so it is not watched.
-CLEAN = ('[ -z "$(env -i /usr/bin/find "$WITNESS/tmp-%s/" ! -type d -mtime +%d -delete -print)" ] '
-         '|| tell cleaned -')
+CLEAN = '[ -z "$(find "$WITNESS/tmp-%s/" ! -type d -mtime +%d -delete -print)" ] || tell cleaned -'
+# All that a job starts is watched, so it only calls the cleaner, which runs beside the command.
+CALL_CLEANER = 'tell calls -; until told swept; do sleep 0.02; done'
+CLEANER = "host=%s; until told calls; do sleep 0.02; done; %s; tell swept -\n"
 # A job here has its redirect open until the file of another job has come back.
 AWAIT_TABLE = (f"""linger '! [ {TABLE} -ef /dev/stdout ] || """
                f"""[ -n "$(find . -name "{TABLE}.*" -cnewer "$WITNESS/begin")" ]'""")
@@ -329,13 +330,15 @@ class Case(Setting):
             is_late = self.gets_copy(self.target) and not self.way_out
             (late if is_late else early).append(there % LOSE)
         elif hazard == "cleaner":
-            (early if self.has_cleaner_first else late).append(there % self.cleaning)
+            (early if self.has_cleaner_first else late).append(there % CALL_CLEANER)
         elif hazard == "redirect":
             early.append("""linger 'told sees'""")
             late.append(f"if [ -e .git ] && once; then {AWAIT_TABLE}; fi")
         elif hazard == "cancel":
             late.append(f'if [ "$k" != {self.spared_key} ]; then tell hold; exec sleep 1000; fi')
-        return files({"tools": TOOLS, "events": "", "begin": TOOLS + BEGIN + "\n".join(early),
+        cleaner = TOOLS + CLEANER % (self.target, self.cleaning) if hazard == "cleaner" else ""
+        return files({"tools": TOOLS, "events": "", "cleaner": cleaner,
+                      "begin": TOOLS + BEGIN + "\n".join(early),
                       "end": TOOLS + END + "\n".join(late)})
 
     # ---- the files ----

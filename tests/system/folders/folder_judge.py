@@ -270,8 +270,9 @@ def check_removals(trial):
 def judge_hazard(trial):
     hazard, hosts = trial.case.hazard, trial.places.values()
     if hazard == "cleaner" and trial.events("cleaned"):
-        trial.expect(trial.events("cleaned")[0].host + ": a cleaner has removed files",
-                     "a cleaner is not announced")
+        words = (" is left out: .* as by a cleaner" if trial.case.way == "executor" else
+                 ": a cleaner has removed files")
+        trial.expect(trial.events("cleaned")[0].host + words, "a cleaner is not announced")
         return {"announced: a cleaner"}
     if hazard == "tight host" and TMPFS_HOST in hosts:
         trial.expect(TMPFS_HOST + r".* so it runs only [123] jobs? at a time",

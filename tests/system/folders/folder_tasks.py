@@ -101,10 +101,12 @@ def judge(site, case, before, wanted, got):
     trial = rules.Trial(case, before, wanted, got)
     rules.check_old_contents(trial)
     written = set(trial.written)
-    if got.status != 0 and COMMON in trial.changes and f"--per-host '{COMMON}'" in got.said:
+    is_shared = COMMON in trial.changes and f"--per-host '{COMMON}'" in got.said
+    if got.status != 0 and is_shared and not trial.events("cleaned"):
         return judge_shared(trial)
     if got.status == 0:
-        if trial.events("cleaned") or case.hazard == "full host":
+        # pvm-files(7): a call with a bad verdict "runs elsewhere, and that host gets no more work".
+        if (trial.events("cleaned") and case.way != "executor") or case.hazard == "full host":
             raise Wrong("a damaged or missing copy is no failure")
         rules.check_new_contents(trial)
         rules.check_strangers(trial)

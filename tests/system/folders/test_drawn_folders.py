@@ -79,6 +79,7 @@ class User(Desk):
 
     def run_in(self, folder, line, witness, number):
         write_tree(self.witness, witness)
+        cleaner = self.popen(["sh", self.witness / "cleaner"])
         child = self.popen(["bash", "-c", line], cwd=folder, encoding="utf-8", errors="replace",
                            env={**self.env, "ROUND": str(number)})
         try:
@@ -87,6 +88,8 @@ class User(Desk):
             os.killpg(child.pid, signal.SIGKILL)
             raise Wrong("a run hangs", line, (late.stderr or b"").decode()) from None
         finally:
+            os.killpg(cleaner.pid, signal.SIGKILL)
+            cleaner.communicate()
             (self.witness / "shut").unlink(missing_ok=True)
             for name in "ba" if child.returncode != 0 and "--detach" in line else "":
                 self.run(["pvm", "runs", name, "remove", "--force"])

@@ -44,9 +44,10 @@ static const char *const patterns[] = {
                             "put the line %D into .pvmignore to use that host's Python, or %M",
     [FAULT_LEFT_OUT_SECRET] = "looked for %F on %H, whose copy leaves out secrets; in .pvmignore, "
                               "the line !%D sends it, and the line %D says that it is not needed",
-    [FAULT_CANNOT_BE_COPIED] = "looked for your %F, which the copy on %H lacks; PVM copies no "
-                               "socket, pipe, unreadable file or key for ssh, and not your whole "
-                               "home behind a link; do without it with %P",
+    [FAULT_CANNOT_BE_COPIED] = "looked for your %F, which the copy on %H lacks; unless it was "
+                               "removed there, as by a cleaner, it is a socket, a pipe, an "
+                               "unreadable file, a key for ssh, or in your home behind a link, "
+                               "which PVM does not copy; do without it with %P",
     [FAULT_NEWER_THAN_COPY] = "looked for your %F, which is newer than the copy on %H; %N, or do "
                               "without it with %P",
     [FAULT_ONLY_ON_HOST] = "looked for %F, which only the directory of that name on %H has, but "
