@@ -52,7 +52,7 @@ def bench(build, out, *more, env=None):
             process.terminate()  # then it ends its machines itself
             raise pvmtest.Failure("not done after %d s; what it did last: %s" %
                                   (LIMIT_S, process.communicate()[1][-500:])) from None
-    assert process.returncode == 0, errors[-3000:]
+    assert process.returncode == 0, re.sub(r"(?m)^round \d+ of .* s\n", "", errors)[-3000:]
     return text
 
 
