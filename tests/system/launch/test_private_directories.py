@@ -90,6 +90,14 @@ def test_files_from_outside_are_lent_to_the_host(vm, north):
     assert not (north.home / "data/k").exists()
 
 
+def test_they_are_lent_to_a_host_that_shares_the_directory_too(vm, north):
+    shared = north.home.with_name("shared")
+    vm.sh(f"mkdir ~/data {shared}; echo 1 >~/data/k")
+    line = f"cd {shared}; {THERE} --read-only ~/data/k sh -c 'cat ~/data/k'"
+    assert vm.sh(line, out="1\n").err == ""
+    assert not (north.home / "data/k").exists()
+
+
 def test_read_only_data_covers_the_version_of_the_host(vm, north):
     if not fakessh.has_namespaces():
         pytest.skip("no user namespaces")

@@ -560,6 +560,7 @@ int agent_serve(int service)
         .path = agent.scratch_path, .problem = &place->problem, .lock_fd = -1};
     agent.loans = place->scratch;
     agent.loans.path = agent.loans_path;
+    str_copy(agent.loans.parent, PATH_BYTES, temporary_folder());
     agent.is_over = pvm_notify(PvmTaskExit, TAG_TASK_EXIT, 1, &service) < 0;
     while (!agent.is_over && !signal_to_end()) {
         take_message(&agent);
