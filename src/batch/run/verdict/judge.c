@@ -529,14 +529,14 @@ enum verdict judge_evidence_at(struct judge *judge, const char *host, struct rd 
     if (!judge->is_away)
         hints_gather(&judge->hints, &judge->brief, host, evidence, &findings->hints);
     for (struct fact fact; fact_read(&evidence, &fact);) {
-        struct trial trial = {
-            .judge = judge,
-            .fact = &fact,
-            .host = host,
-            .software = has_offer ? &software : nullptr,
-            .name = path_below(fact.path, judge->brief.directory.text),
-            .used_us = fact.flags & FACT_IS_DATED ? fact.time_us
-                                                  : given_us - MIN_OF(fact.time_us, given_us)};
+        struct trial trial = {.judge = judge,
+                              .fact = &fact,
+                              .host = host,
+                              .software = has_offer ? &software : nullptr,
+                              .name = path_below(fact.path, judge->brief.directory.text),
+                              .used_us = fact.flags & FACT_IS_DATED
+                                             ? fact.time_us
+                                             : given_us - MIN_OF(fact.time_us, given_us)};
         if (!trial.name)
             fact.flags &= ~(unsigned)FACT_IS_INSIDE;
         const enum fault fault = try_fact(&trial, &findings->deferred);
