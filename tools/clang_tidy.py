@@ -24,6 +24,7 @@ CLANG_TIDY = "clang-tidy-22"
 INCLUDED_FOLDERS = "include", "src/*", "tests/lib"
 ANALYZER = "clang-analyzer-"
 HEADER = re.compile(r"^\.+ (.*)\n", re.M)  # what -H prints
+FILES_PER_SAVE = 50  # a pass may take an hour, and an interrupted one keeps its stamps
 DATABASE = "compile_commands.json"
 MACRO = re.compile(r"(?<!\S)'?(-(?:D|U|include) ?\S+)")
 # check-portable.py ensures that these files do not test these macros.
@@ -89,7 +90,9 @@ class ClangTidy:
         stale = [name for name in files if not stamps.holds(name, self._settings(name))]
         print(f"# {stamps.path.stem} reads {len(stale)} files", flush=True)
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
-            for name, done in zip(stale, pool.map(read, stale)):
+            for count, (name, done) in enumerate(zip(stale, pool.map(read, stale)), 1):
+                if count % FILES_PER_SAVE == 0:
+                    stamps.save()
                 if done.returncode:
                     findings[name] = (HEADER.sub("", done.stdout) or "it failed").splitlines()
                     continue

@@ -16,7 +16,7 @@ foreach name, script : {'layers': 'check-layers.py', 'tidy': 'tidy.py',
 endforeach
 # clang-tidy takes all processors, so no other test runs beside it.
 foreach part, seconds : {'C': 240, 'shell': 0, 'Python': 15, 'list': 0}
-  test('linters-' + part, python, suite: lint, protocol: 'tap', env: test_env, timeout: 2700,
+  test('linters-' + part, python, suite: lint, protocol: 'tap', env: test_env, timeout: 7200,
        args: [files('../../tools/check-linters.py'), meson.project_build_root(), part],
        priority: seconds, is_parallel: part != 'C')
 endforeach
