@@ -1,8 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# Runs all tests at their largest sizes, with all old releases and on the other Pythons. Then runs
-# simulator seeds, fuzzers, random kills and soak tests for hours, and reports the time spent. The
-# state stays in the build directories, so the next run resumes.
+# Runs all tests at their largest sizes and on the other Pythons, and CI in a bare Debian 12. Then
+# runs simulator seeds, fuzzers, random kills and soak tests for hours, and reports the time spent.
+# The state stays in the build directories, so the next run resumes.
 #
 #   night.sh BUILD [HOURS]
 set -u
@@ -30,7 +30,7 @@ system_test() {
     }
 }
 
-tools/check.py "$build" --night --part tests --part pythons --resume || failed=1
+tools/check.py "$build" --night --part tests --part pythons --part debian12 --resume || failed=1
 
 while [ "$(date +%s)" -lt "$end" ]; do
     if [ -x "$build/sim/pvmsim" ]; then

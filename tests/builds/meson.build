@@ -7,8 +7,10 @@ part = {'suite': ['builds', 'all', 'caller'], 'timeout': 10800}
 foreach name, seconds : {'asan': 1000, 'tsan': 270, 'clang': 220, 'generic': 830}
   test(name, variant, args: [meson.project_build_root(), name], priority: seconds, kwargs: part)
 endforeach
-# lint/linters-C has run by then, and test_env leads to its stamps.
-test('debian12', bare_debian, args: ['12', 'ci'], env: test_env, priority: 1000, kwargs: part)
+# It repeats CI, so only `make night` has it. lint/linters-C has run by then, and test_env leads to
+# its stamps.
+test('debian12', bare_debian, args: ['12', 'ci'], env: test_env, priority: 1000,
+     kwargs: part + {'suite': part['suite'] + 'night'})
 test('debian13', bare_debian, args: ['13', 'demo', 'newer', 'readme'], priority: 600, kwargs: part)
 # Each system once. The BSDs have the other processor of a Mac, and `make cross` has that Mac too.
 test('cross', python, protocol: 'tap', env: test_env, priority: 280, kwargs: part,

@@ -3,9 +3,9 @@
 
 Each builds a wheel, with the programs of the build folder. The oldest and the newest then swap
 theirs. With that wheel each runs the tests of the extension and of the public names; the oldest
-also those of today's libraries, and the free-threaded one those of objects' lifetimes. With the
-build's package, the oldest and the newest run each file of any suite that uses the package: at
-the size of `make check`, and in `make night` at the full size.
+also those of today's libraries, and the free-threaded one those of objects' lifetimes. In
+`make night` the oldest and the newest also run each file of any suite that uses the package, with
+the build's package and at the full size.
 The environments stay in BUILD/pythons for a week.
 """
 import os
@@ -158,13 +158,13 @@ def test_it_passes(pythons, python, name):
 
 
 # On Debian 12, the parts `tests` and `field` have the oldest.
+@pytest.mark.night
 @pytest.mark.parametrize("name", ["oldest", "newest"] if sys.version_info[1] > 11 else ["newest"])
 def test_each_user_of_the_package_passes(build, pythons, name):
     python = pythons[name]
     # The runner reads the list of tests from this folder, and writes its logs there.
     (python.work / "meson-info").symlink_to(build.folder / "meson-info")
-    size = ["--all"] if pvmtest.NIGHT else []
-    output_of(build.source / "tools/check.py", python.work, *size, *users_of_the_package(),
+    output_of(build.source / "tools/check.py", python.work, "--all", *users_of_the_package(),
               env=dict(os.environ, PVM_TEST_PYTHON=str(python.program)))
 
 
