@@ -134,6 +134,12 @@ static bool has_missed(unsigned flags)
                                                                    flags & OPEN_HAS_READ_FIRST));
 }
 
+/* As a file does that another run had brought to this host. */
+static bool has_vanished(unsigned flags)
+{
+    return flags & OPEN_EXISTED && flags & OPEN_HAS_MISSED && !(flags & OPEN_ANY_CHANGE);
+}
+
 /* --return takes a path as it stands, also on a host whose home lies elsewhere. */
 static unsigned flags_of_result(const struct use *use)
 {
@@ -214,7 +220,7 @@ static void tell_use(struct hearing *hearing, const struct use *use)
     if (flags & OPEN_HAS_LISTED) {
         if (use->region == REGION_INSIDE || may_concern_her(hearing, use))
             tell_listing(hearing, use);
-    } else if (has_missed(flags)) {
+    } else if (has_missed(flags) || (!is_private && has_vanished(flags))) {
         tell_miss(hearing, use);
     } else if (flags & OPEN_EXISTED && flags & (OPEN_HAS_READ | OPEN_HAS_LOOKED) &&
                !(flags & (OPEN_ANY_CHANGE | OPEN_WAS_DIRECTORY | OPEN_WAS_SPECIAL)) &&
@@ -372,7 +378,8 @@ static bool is_news(struct hearing *hearing, const struct open_entry *entry)
         return true;
     uint64_t key = hash_number(path_key(name), entry->flags);
     key = hash_number(hash_number(key, entry->first.size_bytes), entry->first.mtime_ns);
-    key = hash_number(key, has_missed(entry->flags) && hearing->has_ended);
+    key = hash_number(key, (has_missed(entry->flags) || has_vanished(entry->flags)) &&
+                               hearing->has_ended);
     return set_add(&hearing->witness->told, key);
 }
 
