@@ -123,6 +123,32 @@ def test_a_lent_file_stays_until_the_last_run_that_needs_it_has_ended(corner):
     pvmtest.wait_until(lambda: not lent.parent.exists(), "the file and its directory go")
 
 
+def test_a_job_that_misses_the_file_of_another_run_later_has_a_bad_verdict(corner):
+    path, lent = make_input(corner)
+    lender, gate = start_reader(corner, "lender", path), corner.home / "north/guest"
+    corner.write("guest", f"""
+        #!/bin/sh
+        cat {path}; : >{gate}.on
+        until [ -e {gate}.go ]; do sleep .02; done; cat {path}; :
+    """)
+    guest = corner.begin(f"{RUN} --per-host '{gate}*' ./guest ::: 1")
+    pvmtest.wait_until(gate.with_suffix(".on").exists, "the job has read it")
+    release(corner, "lender")
+    corner.end(lender, "a\n", err="")
+    pvmtest.wait_until(lambda: not lent.exists(), "the file goes")
+    release(corner, "guest")
+    corner.end(guest, "", status=255, err="which you have and north lacks")
+
+
+@pytest.mark.parametrize("words", ["cat PATH", "--read-only PATH cat PATH"])
+def test_later_jobs_get_the_new_version_of_a_lent_file(corner, words):
+    path, _ = make_input(corner)
+    words = words.replace("PATH", str(path))
+    corner.sh(f"""{{ echo /dev/null; until [ -s ../out$$ ]; do sleep .02; done
+                     echo newer >{path}; echo /dev/null; }} | {RUN} {words} >../out$$
+                  cat ../out$$""", "a\nnewer\n")
+
+
 def test_a_lent_file_goes_when_its_run_is_killed(corner):
     path, lent = make_input(corner)
     run = start_reader(corner, "killed", path)

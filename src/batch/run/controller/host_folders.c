@@ -5,7 +5,6 @@
 #include "os/clock.h"
 #include "os/ssh_keys.h"
 #include "run/plan/read_only_advice.h"
-#include "run/plan/run_outside.h"
 #include "run/util/first_names.h"
 #include "run/plan/stale.h"
 #include "run/storing/result_log.h"
@@ -209,6 +208,7 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
     const struct plan *plan = folders->snapshot.plan;
     folders->has_jobs_here |= plan_sees_folder(plan, site);
     folders->has_jobs_away |= plan_uses_scratch(plan, site) || !plan_sees_folder(plan, site);
+    run_outside_renew(plan, site, &folders->outside);
     run_outside_offer(plan, site, job);
     if (!site->has_copy || plan->root)
         return 0;
@@ -363,6 +363,7 @@ void host_folders_fini(struct host_folders *folders)
     strbuf_fini(&folders->listed);
     strbuf_fini(&folders->progress);
     map_fini(&folders->followed);
+    map_fini(&folders->outside.offered);
     map_fini(&folders->opened);
     strbuf_fini(&folders->awaited);
     strbuf_fini(&folders->newly_opened);

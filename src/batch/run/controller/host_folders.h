@@ -18,6 +18,7 @@
 #define RUN_CONTROLLER_HOST_FOLDERS_H
 
 #include "run/plan/renewal.h"
+#include "run/plan/run_outside.h"
 #include "run/plan/snapshot.h"
 #include "run/mirror/hashing.h"
 #include "run/protocol/display.h"
@@ -34,6 +35,7 @@ struct host_folders {
     struct snapshot snapshot; /* the caller keeps its times current */
     struct display *display;
     struct renewal copies; /* its inventory is empty while there is none */
+    struct outside_editions outside;
     struct folder_supplier supplier;
     struct strbuf listed; /* the next inventory, while |hashing| is at work on it */
     struct hashing hashing;

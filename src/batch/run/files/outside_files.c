@@ -2,6 +2,7 @@
 /* The host chooses by index, so it gets nothing that was not offered. */
 #include "run/files/outside_files.h"
 
+#include "base/hash.h"
 #include "base/program.h"
 #include "os/ignore.h"
 #include "os/inventory.h"
@@ -228,6 +229,14 @@ void outside_files_list(const struct outside_source *source, struct outside_requ
         strbuf_fini(&note.name);
     }
     strbuf_fini(&offer);
+}
+
+uint64_t outside_files_stamp(const struct outside_source *source, struct outside_request request)
+{
+    struct strbuf offer = make_offer(source, request, INVENTORY_LIMIT.bytes);
+    const uint64_t stamp = hash_bytes(HASH_BEGIN, offer.text, offer.length);
+    strbuf_fini(&offer);
+    return stamp;
 }
 
 /* ---- the exchange ---- */

@@ -38,6 +38,8 @@ struct outside_request {
  * The named ones are taken as far as they fit into |limit_bytes|. */
 void outside_files_list(const struct outside_source *source, struct outside_request request,
                         uint64_t limit_bytes, struct strbuf *paths);
+/* Changes when one of the entries of an offer does. */
+uint64_t outside_files_stamp(const struct outside_source *source, struct outside_request request);
 /* Sends an offer, if there is anything to offer. |offers| begins as zeros, belongs to one host, and
  * keeps those that are not answered yet. */
 void outside_files_offer(const struct outside_source *source, struct outside_request request,

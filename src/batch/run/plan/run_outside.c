@@ -2,9 +2,12 @@
 /* Collects the paths of a job, and those of the files that travel otherwise. */
 #include "run/plan/run_outside.h"
 
+#include "os/clock.h"
 #include "run/files/named_files.h"
 #include "run/files/outside_files.h"
 #include "run/util/tree.h"
+
+constexpr uint64_t REST_FACTOR = 10;
 
 struct inquiry {
     struct outside_source source;
@@ -64,6 +67,35 @@ void run_outside_offer(const struct plan *plan, struct site *site, const struct 
     outside_files_offer(&inquiry.source, inquiry.request, job ? job->number : 0, &site->offers,
                         &site->sender);
     end_inquiry(&inquiry);
+}
+
+/* The looks take at most a tenth of the time. */
+static void look_for_changes(const struct plan *plan, struct outside_editions *editions)
+{
+    struct inquiry inquiry;
+    const uint64_t began_us = now_us();
+    if (began_us < editions->look_us)
+        return;
+    begin_inquiry(&inquiry, plan, nullptr);
+    inquiry.request.read_only = &plan->read_only.names;
+    const uint64_t stamp = outside_files_stamp(&inquiry.source, inquiry.request);
+    end_inquiry(&inquiry);
+    if (editions->look_us && stamp != editions->stamp)
+        editions->count++;
+    editions->stamp = stamp;
+    editions->look_us = began_us + (now_us() - began_us) * REST_FACTOR;
+}
+
+void run_outside_renew(const struct plan *plan, struct site *site,
+                       struct outside_editions *editions)
+{
+    if (plan->root || plan_is_at_home(plan, site))
+        return;
+    look_for_changes(plan, editions);
+    if (map_get_flags(&editions->offered, (uintptr_t)site) == editions->count)
+        return;
+    need_memory(map_put_flags(&editions->offered, (uintptr_t)site, editions->count) == 0);
+    run_outside_offer(plan, site, nullptr);
 }
 
 void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,

@@ -5,8 +5,18 @@
 
 #include "run/plan/plan.h"
 
+/* Follows the user's changes of the files for all jobs. Begins as zeros. */
+struct outside_editions {
+    uint64_t stamp, look_us;
+    unsigned count;     /* of the changes */
+    struct map offered; /* a site -> the count at its last offer */
+};
+
 /* Offers the files of |job|, or with nullptr those for all jobs. */
 void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job);
+/* Before a job goes to |site|: offers those for all jobs again if she has changed them. */
+void run_outside_renew(const struct plan *plan, struct site *site,
+                       struct outside_editions *editions);
 /* Takes a RECORD_OUTSIDE, as outside_files_answer() does. */
 void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,
                         bool is_current);
