@@ -140,7 +140,7 @@ void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t 
     } else {
         plan_send_inventory(site);
     }
-    if ((is_new || remote->edition != edition) && problem->length == 0)
+    if (problem->length == 0) /* an earlier controller may have left its wish unanswered */
         run_outside_offer(plan, site, NULL);
     remote->awaits_setup = false;
     remote->edition = edition;
