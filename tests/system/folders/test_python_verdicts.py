@@ -252,6 +252,22 @@ def test_a_call_of_a_job_may_spawn_a_script_and_look_at_the_hosts_home(vm):
     """).out == "7\n"
 
 
+@pytest.mark.parametrize("is_shared", [False, True])
+def test_sync_folder_sends_read_only_data_from_outside_again(vm, south, is_shared):
+    directory = south.home.with_name("shared") if is_shared else vm.folder
+    vm.sh(f"mkdir -p {directory} ~/tables; echo old >~/tables/k")
+    done = vm.python(HEAD + f"""
+    os.chdir("{directory}")
+    with pvm.Executor(1, hosts=["south"], read_only="~/tables") as ex:
+        there = ex.options(host="south")
+        print(there.submit(sh, "cat ~/tables/k").result())
+        sh("echo newer >~/tables/k")
+        ex.sync_folder()
+        print(there.submit(sh, "cat ~/tables/k").result())
+    """)
+    assert done.out == "old\nnewer\n"
+
+
 def test_a_job_raises_for_a_wrong_file_outside_the_home(vm, south):
     """/mnt stands for a disk that both computers have for themselves."""
     south.as_root("mount -t tmpfs -o mode=777 none /mnt; echo 1 | tee /mnt/same >/mnt/other")

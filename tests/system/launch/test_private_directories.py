@@ -95,7 +95,29 @@ def test_they_are_lent_to_a_host_that_shares_the_directory_too(vm, north):
     vm.sh(f"mkdir ~/data {shared}; echo 1 >~/data/k")
     line = f"cd {shared}; {THERE} --read-only ~/data/k sh -c 'cat ~/data/k'"
     assert vm.sh(line, out="1\n").err == ""
+    vm.sh(f"cd {shared}; {THERE.replace('1', '4')} cat ~/data/k", out="1\n" * 4)
     assert not (north.home / "data/k").exists()
+
+
+@pytest.mark.parametrize("launcher", ["-np 1 -S north --no-local", "mpirun --host north:1"])
+def test_detached_tasks_in_a_shared_directory_get_read_only_data(vm, north, launcher):
+    """The first time north lacks the file, and the controller moves there while it is offered."""
+    if not fakessh.has_namespaces():
+        pytest.skip("no user namespaces")
+    shared = north.home.with_name("shared")
+    vm.sh(f"mkdir {shared}; echo new >~/k")
+    line = f"""cd {shared}; pvm {launcher} --detach --name a --read-only ~/k sh -c 'cat ~/k' >&2
+               pvm runs a wait >&2; pvm runs a fetch; pvm runs a remove >&2"""
+    vm.sh(line, out="new\n")
+    pvmtest.wait_until(lambda: not (north.home / "k").exists(), "the loan ends")
+    north.write("k", "older\n")
+    vm.sh(line, out="new\n")
+
+
+def test_detached_tasks_get_read_only_data_by_its_absolute_path(vm, north):
+    vm.sh("""echo 1 >in; echo 2 >~/k; pvm -np 1 -S north --no-local --detach --name a \\
+                 --read-only $PWD/in --read-only=$HOME/k sh -c 'cat in ~/k' >&2
+             pvm runs a wait >&2; pvm runs a fetch; pvm runs a remove >&2""", out="1\n2\n")
 
 
 def test_read_only_data_covers_the_version_of_the_host(vm, north):

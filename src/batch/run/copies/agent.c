@@ -164,7 +164,6 @@ static void begin(struct agent *agent, const struct record *record)
         if (plan->has_same_path && same_path_is_needed(&place->folders, path))
             same_path_try(&place->folders, path, &place->problem);
         str_copy(agent->source, sizeof(agent->source), path);
-        open_site(agent, SCENE_SHARED, path);
         answer(agent, COPY_PLACE, false, path);
     } else if (!plan->is_of_node && is_waived(agent, path)) {
         answer(agent, COPY_WAIVED, false, path);
@@ -445,7 +444,8 @@ static void take_record(struct agent *agent, const struct record *record)
     case RECORD_FILE_END:
         take_outside(agent, record);
         break;
-    case COPY_SUPPLIED:
+    case COPY_SUPPLIED: /* once there is a site, tasks start without asking */
+        open_site(agent, SCENE_SHARED, agent->source);
         answer(agent, COPY_SUPPLIED, false, "");
         break;
     case RECORD_CHECK:

@@ -68,18 +68,24 @@ static void list_named(const struct hub *hub, struct strbuf *paths)
             named_files_split(word, NAMED_INPUTS, paths);
 }
 
-/* Tasks on a host that shares the directory may start unasked, if copies are not ordered. */
-static void offer_outside(struct host_copy *copy)
+/* Tasks on a host that shares the directory start unasked, unless they are watched or their copies
+ * are ordered. */
+void host_copy_offer_outside(struct host_copy *copy)
 {
     const struct hub *hub = copy->hub;
+    if (copy->is_waived || copy->outer)
+        return;
     struct strbuf named = {};
     struct outside_source source = outside_source_of(hub);
     source.omits_home = !hub->site.plan.is_away && machine_host_shares_home(copy->host_tid);
-    if (copy->shared.length == 0 || !hub->address.is_named_only)
+    if (copy->shared.length == 0 || !hub->address.is_named_only ||
+        hub->address.watching == FOLDER_WATCHES_ALL)
         list_named(hub, &named);
     outside_files_offer(&source, (struct outside_request){&named, &hub->read_only.names}, 0,
                         &copy->offers, &copy->sender);
-    copy->is_busy = copy->offers.length > 0;
+    if (copy->shared.length > 0 && copy->offers.length == 0)
+        copy_put(sender_tail(&copy->sender), COPY_SUPPLIED, 0, "");
+    copy->is_busy = copy->offers.length > 0 || copy->shared.length > 0;
     strbuf_fini(&named);
 }
 
@@ -276,8 +282,7 @@ static void take_text(struct host_copy *copy, const struct record *record,
         copy->is_waived = (int)record->type == COPY_WAIVED;
         copy->is_bare = copy->is_mount || (copy->hub->address.is_named_only && record->number == 0);
         copy->is_busy = false;
-        if (!copy->is_waived && !copy->outer)
-            offer_outside(copy);
+        host_copy_offer_outside(copy);
         if (!*text)
             host_copy_send_folder(copy);
         break;

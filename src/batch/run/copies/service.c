@@ -107,6 +107,15 @@ static bool is_cluster(int tid)
     return false;
 }
 
+/* A detached job may see read-only data through a mount of its own, which its tasks here lack. */
+static bool needs_own_agent(const struct hub *hub)
+{
+    WORDS_EACH(name, &hub->read_only.names)
+        if (*name == '/' || str_has_prefix(name, "../"))
+            return hub->site.plan.is_away;
+    return false;
+}
+
 /* Under --share the nodes of a cluster mount the directory themselves. */
 static void provide_copies(struct fleet *fleet, const struct strbuf *names)
 {
@@ -114,7 +123,7 @@ static void provide_copies(struct fleet *fleet, const struct strbuf *names)
     struct map asked = {0};
     WORDS_EACH(name, names) {
         const int tid = host_table_tid(name);
-        if (tid == pvm_tidtohost(hub->tid) ||
+        if ((tid == pvm_tidtohost(hub->tid) && !needs_own_agent(hub)) ||
             (hub->address.is_named_only && shares_all(fleet, tid)))
             hub_answer(hub, FOLDER_PLACE, name, hub->address.source);
         else if (!hub->address.is_shared || !is_cluster(tid) || tid == fleet->serving_tid)
@@ -233,7 +242,11 @@ static void renew_copies(struct service *service)
     strbuf_fini(&offer->base);
     FLEET_EACH(copy, fleet)
     {
-        if (!host_copy_is_open(copy) || copy->failure.length > 0)
+        if (copy->failure.length > 0 || copy->is_closing)
+            continue;
+        if (copy->place.length + copy->shared.length > 0)
+            host_copy_offer_outside(copy);
+        if (!host_copy_is_open(copy))
             continue;
         arrivals_note_sync(&copy->arrivals);
         copy_put_words(&copy->sender.batch, COPY_GONE, &gone);

@@ -77,13 +77,37 @@ static void add_job_hosts(const struct job_hosts *hosts, struct strbuf *options)
     }
 }
 
+/* The job's host has the directory and the home elsewhere. */
+static void add_portable_path(const char *path, struct strbuf *options)
+{
+    char here[PATH_BYTES];
+    const char *home = getenv("HOME");
+    if (getcwd(here, sizeof(here)) && path_lies_in(path, here) &&
+        !(home && path_lies_in(home, here)))
+        text_addf(options, ".%s%c", path + strlen(here), 0);
+    else if (home && path_lies_in(path, home) && path[strlen(home)] == '/')
+        text_addf(options, "~%s%c", path + strlen(home), 0);
+    else
+        words_add(options, path);
+}
+
 /* The options of `pvm mpirun` name its hosts themselves. */
 static void list_job_options(const struct launch *launch, struct strbuf *options)
 {
+    static const char joined[] = "--read-only=";
+    const char *last = "";
     words_add(options, "--copy-folder");
     if (!launch->has_ranks)
         add_job_hosts(&launch->hosts, options);
-    text_append(options, &launch->job_options);
+    WORDS_EACH(word, &launch->job_options) {
+        const size_t length = str_has_prefix(word, joined) ? strlen(joined) : 0;
+        text_add(options, word, length);
+        if (length > 0 || str_equal(last, "--read-only"))
+            add_portable_path(word + length, options);
+        else
+            words_add(options, word);
+        last = word;
+    }
 }
 
 static void add_description(const struct launch *launch, struct strbuf *words)

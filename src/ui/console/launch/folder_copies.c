@@ -212,8 +212,8 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
     if (launch->has_same_path)
         words_add(&options, "--same-path");
     WORDS_EACH(path, &launch->read_only) {
-        words_add(&options, "--read-only");
-        words_add(&options, path);
+        const char *home = str_has_prefix(path, "~/") ? getenv("HOME") : nullptr;
+        text_addf(&options, "--read-only%c%s%s%c", 0, home ? home : "", home ? path + 1 : path, 0);
     }
     if (launch->has_ranks)
         words_add(&options, launch->is_copy_implied ? "--limited" : "--may-be-home");
