@@ -268,6 +268,17 @@ def test_sync_folder_sends_read_only_data_from_outside_again(vm, south, is_share
     assert done.out == "old\nnewer\n"
 
 
+def test_sync_folder_raises_for_changed_data_beside_the_directory(vm):
+    done = vm.python(HEAD + """
+    with pvm.Executor(1, hosts=["south"], read_only="../k.txt") as ex:
+        print(ex.options(host="south").submit(sh, "cat ../k.txt").result())
+        sh("echo 7 >../k.txt")
+        ex.sync_folder()
+        print("synced")
+    """, status=1)
+    assert done.out == "100\n" and "running workers cannot get again" in done.err
+
+
 def test_a_job_raises_for_a_wrong_file_outside_the_home(vm, south):
     """/mnt stands for a disk that both computers have for themselves."""
     south.as_root("mount -t tmpfs -o mode=777 none /mnt; echo 1 | tee /mnt/same >/mnt/other")

@@ -140,10 +140,19 @@ def test_a_job_that_misses_the_file_of_another_run_later_has_a_bad_verdict(corne
     corner.end(guest, "", status=255, err="which you have and north lacks")
 
 
-@pytest.mark.parametrize("words", ["cat PATH", "--read-only PATH cat PATH"])
+def test_a_renewal_leaves_data_on_a_shared_disk_writable(corner):
+    """Each job changes the data while it is offered again."""
+    data = corner.home / "north/shared"
+    corner.sh(f"""mkdir {data}; : >{data}/log
+        {RUN} -j4 --read-only {data} 'for i in $(seq 500); do echo >>{data}/log; done; : {{}}' \\
+            ::: {{1..12}}; wc -l <{data}/log""", "6000\n")
+
+
+@pytest.mark.parametrize("words", ["cat PATH", "--read-only PATH cat PATH",
+                                   "--read-only NEAR cat NEAR"])
 def test_later_jobs_get_the_new_version_of_a_lent_file(corner, words):
     path, _ = make_input(corner)
-    words = words.replace("PATH", str(path))
+    words = words.replace("PATH", str(path)).replace("NEAR", os.path.relpath(path, corner.folder))
     corner.sh(f"""{{ echo /dev/null; until [ -s ../out$$ ]; do sleep .02; done
                      echo newer >{path}; echo /dev/null; }} | {RUN} {words} >../out$$
                   cat ../out$$""", "a\nnewer\n")

@@ -642,7 +642,8 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         notes_tell(&dispatch->notes, display, remote->site.name, record);
         break;
     case RECORD_OUTSIDE:
-        run_outside_answer(dispatch->plan, &remote->site, record, job || !record->number);
+        run_outside_answer(dispatch->plan, &remote->site, record, job || !record->number,
+ &dispatch->folders.outside);
         break;
     case RECORD_MIRROR:
         take_folder(dispatch, remote, record);

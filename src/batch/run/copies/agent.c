@@ -205,7 +205,11 @@ static void take_outside(struct agent *agent, const struct record *record)
         scratch_take(scratch, record);
         return;
     }
-    outside_places_take(&place->outside, scratch, record, place->batch);
+    if (outside_places_take(&place->outside, scratch, record, place->batch))
+        text_fail(&place->problem,
+                  "you have changed read-only data that running workers cannot get again: a path "
+                  "that begins with ../, or a single file that covers the host's own; name a "
+                  "directory by its absolute path, or use a new executor");
     outside_places_publish(&place->outside, part_software_key(&agent->address), &place->problem);
     text_cut(&agent->shown, 0);
     outside_places_list_mounts(&place->outside, 0, &agent->shown);

@@ -63,7 +63,7 @@ bool host_copy_is_open(const struct host_copy *copy);
 uint32_t host_copy_place(const struct host_copy *copy);
 /* Sends the present folder, or sets |failure|. */
 /* Sends what the host lacks of the files from outside the directory, or has in an old version. */
-void host_copy_offer_outside(struct host_copy *copy);
+void host_copy_offer_outside(struct host_copy *copy, bool is_renewal);
 void host_copy_send_folder(struct host_copy *copy);
 /* Ends the upload to a host that has no copy yet. */
 void host_copy_abandon(struct host_copy *copy);

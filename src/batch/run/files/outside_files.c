@@ -245,10 +245,15 @@ void outside_files_offer(const struct outside_source *source, struct outside_req
                          uint64_t job, struct strbuf *offers, struct sender *sender)
 {
     struct strbuf offer = make_offer(source, request, INVENTORY_LIMIT.bytes);
+    struct strbuf body = {};
     if (offer.length > 0) {
         record_put(offers, RECORD_OUTSIDE, job, offer.text, offer.length);
-        record_put(sender_tail(sender), RECORD_OUTSIDE, job, offer.text, offer.length);
+        if (request.is_renewal)
+            record_put(&body, RECORD_RECALL, 0, nullptr, 0);
+        text_append(&body, &offer);
+        record_put(sender_tail(sender), RECORD_OUTSIDE, job, body.text, body.length);
     }
+    strbuf_fini(&body);
     strbuf_fini(&offer);
 }
 
@@ -269,19 +274,23 @@ static void send_entry(const struct outside_source *source, struct rd entry, str
     strbuf_fini(&note.name);
 }
 
-void outside_files_answer(const struct outside_source *source, const struct record *wish,
-                          bool is_current, struct strbuf *offers, struct sender *sender)
+uint64_t outside_files_answer(const struct outside_source *source, const struct record *wish,
+                              bool is_current, struct strbuf *offers, struct sender *sender)
 {
     struct rd later = text_reader(offers);
     struct record offer, entry, wished;
     if (!record_next(&later, &offer))
-        return;
-    uint64_t index = 0;
+        return 0;
+    uint64_t index = 0, total_bytes = 0;
     for (struct rd rest = wish->body; is_current && record_next(&rest, &wished);)
-        for (; index <= wished.number && record_next(&offer.body, &entry); index++)
-            if (index == wished.number)
-                send_entry(source, entry.body, wished.body, offer.number, sender);
+        for (; index <= wished.number && record_next(&offer.body, &entry); index++) {
+            if (index != wished.number)
+                continue;
+            send_entry(source, entry.body, wished.body, offer.number, sender);
+            total_bytes += entry.number;
+        }
     if (rd_left(&wish->body) > 0)
         record_put(sender_tail(sender), RECORD_OUTSIDE, offer.number, nullptr, 0);
     text_drop(offers, offers->length - rd_left(&later));
+    return total_bytes;
 }

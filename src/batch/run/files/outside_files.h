@@ -7,7 +7,8 @@
  *
  *   the offer    a RECORD_FILE_BEGIN for each entry, whose number is its size. The role is
  *                FILE_INPUT for --read-only, where a directory comes before its content, and else
- *                FILE_SPARE. The name is absolute, or begins with "~/" or "../".
+ *                FILE_SPARE. The name is absolute, or begins with "~/" or "../". A renewal
+ *                begins with a RECORD_RECALL, which has no index.
  *   the wish     a RECORD_FILE_BEGIN for each entry that the host wants. Its number is the entry's
  *                index, and its body the name under which the entry is to be sent.
  *   none         behind the files, unless the wish was empty.
@@ -32,6 +33,7 @@ struct outside_source {
 struct outside_request {
     const struct strbuf *named;     /* paths of run/files/named_files.h */
     const struct strbuf *read_only; /* the names of run/files/read_only.h */
+    bool is_renewal;                /* the host is to replace only what it got earlier */
 };
 
 /* Appends the absolute paths of the files that an offer would have, for a detached run to store.
@@ -44,8 +46,9 @@ uint64_t outside_files_stamp(const struct outside_source *source, struct outside
  * keeps those that are not answered yet. */
 void outside_files_offer(const struct outside_source *source, struct outside_request request,
                          uint64_t job, struct strbuf *offers, struct sender *sender);
-/* Takes the |wish| for the oldest offer. It sends no files unless the job |is_current|. */
-void outside_files_answer(const struct outside_source *source, const struct record *wish,
-                          bool is_current, struct strbuf *offers, struct sender *sender);
+/* Takes the |wish| for the oldest offer. It sends no files unless the job |is_current|.
+ * Returns their bytes. */
+uint64_t outside_files_answer(const struct outside_source *source, const struct record *wish,
+                              bool is_current, struct strbuf *offers, struct sender *sender);
 
 #endif

@@ -28,6 +28,7 @@ struct choice {
     uint64_t job;
     uint64_t index; /* of the next entry in the offer */
     struct strbuf wish;
+    bool is_renewal, outdates;
 };
 
 /* Under --same-path, and outside a tree, ".." is the host's own. */
@@ -143,6 +144,8 @@ static bool choose_shadow(const struct choice *choice, const struct entry *top, 
     char gap[PATH_BYTES];
     if (has_mount_at(places, 0, top->name) || has_mount_at(places, choice->job, top->name))
         return true;
+    if (choice->is_renewal)
+        return false;
     bool is_needed = is_blocked(choice, top);
     for (struct entry entry; !is_needed && read_below(choice->scratch, &rest, top, &entry);)
         is_needed = is_blocked(choice, &entry);
@@ -164,7 +167,10 @@ static void consider_entry(struct choice *choice, const struct entry *entry, con
     char path[PATH_BYTES];
     bool is_wished;
     path_format(path, "%s%s", root, entry->name);
-    if (*path == '/')
+    if (*path == '/' && choice->is_renewal)
+        is_wished = is_wanted(choice, entry, path) && (*root || !is_blocked(choice, entry)) &&
+                    scratch_borrow(choice->scratch, choice->job, path);
+    else if (*path == '/')
         is_wished = scratch_borrow(choice->scratch, choice->job, path) &&
                     is_wanted(choice, entry, path) &&
                     (*root || entry->note.role == FILE_INPUT || !is_blocked(choice, entry));
@@ -175,13 +181,42 @@ static void consider_entry(struct choice *choice, const struct entry *entry, con
     choice->index++;
 }
 
+static void skip_top(struct choice *choice, const struct entry *top, struct rd *offer)
+{
+    choice->index++;
+    for (struct entry entry; read_below(choice->scratch, offer, top, &entry);)
+        choice->index++;
+}
+
+static bool can_renew(const struct choice *choice, const struct entry *top)
+{
+    return map_get_flags(&choice->places->received, path_key(top->name)) &&
+           (*top->name == '/' || top->note.role == FILE_INPUT);
+}
+
 static void consider_top(struct choice *choice, const struct entry *top, struct rd *offer)
 {
+    const size_t length = choice->wish.length;
     const bool is_shadowed = *top->name == '/' && choose_shadow(choice, top, *offer);
     const char *root = is_shadowed ? choice->places->shadow : "";
     consider_entry(choice, top, root);
     for (struct entry entry; read_below(choice->scratch, offer, top, &entry);)
         consider_entry(choice, &entry, root);
+    if (choice->job || choice->wish.length == length)
+        return;
+    set_add(&choice->places->received, path_key(top->name));
+    if (choice->is_renewal && (*top->name != '/' || (is_shadowed && !S_ISDIR(top->note.mode))))
+        choice->outdates = true;
+}
+
+static bool take_renewal_mark(struct rd *offer)
+{
+    struct rd rest = *offer;
+    struct record first;
+    if (!record_next(&rest, &first) || first.type != RECORD_RECALL)
+        return false;
+    *offer = rest;
+    return true;
 }
 
 static void count_awaited(struct outside_places *places, uint64_t job, unsigned count)
@@ -192,7 +227,7 @@ static void count_awaited(struct outside_places *places, uint64_t job, unsigned 
         map_remove(&places->awaited, job);
 }
 
-void outside_places_take(struct outside_places *places, struct scratch *scratch,
+bool outside_places_take(struct outside_places *places, struct scratch *scratch,
                          const struct record *record, struct strbuf *batch)
 {
     struct choice choice = {.places = places, .scratch = scratch, .job = record->number};
@@ -200,14 +235,20 @@ void outside_places_take(struct outside_places *places, struct scratch *scratch,
     struct rd offer = record->body;
     if (rd_left(&offer) == 0) {
         count_awaited(places, choice.job, MAX_OF(open_count, 1) - 1);
-        return;
+        return false;
     }
-    for (struct entry top; read_entry(scratch, &offer, &top);)
-        consider_top(&choice, &top, &offer);
+    choice.is_renewal = take_renewal_mark(&offer);
+    for (struct entry top; read_entry(scratch, &offer, &top);) {
+        if (choice.is_renewal && !can_renew(&choice, &top))
+            skip_top(&choice, &top, &offer);
+        else
+            consider_top(&choice, &top, &offer);
+    }
     if (choice.wish.length > 0)
         count_awaited(places, choice.job, open_count + 1);
     record_put(batch, RECORD_OUTSIDE, choice.job, choice.wish.text, choice.wish.length);
     strbuf_fini(&choice.wish);
+    return choice.outdates;
 }
 
 /* ---- jobs ---- */

@@ -10,6 +10,10 @@
  *    the *shadow*. That is a second root in the scratch folder, of which each job mounts the parts
  *    that it needs, read-only and for itself alone (system/private_mount.h).
  *
+ * A renewal concerns only the tops of which the host has got something, and makes no new mount: its
+ * own version may lie on a shared disk, and differ because jobs are writing there. It also leaves a
+ * named ../NAME alone, which jobs may write.
+ *
  * A host without such mounts does without the named file, and is unfit for the read-only data.
  */
 #ifndef RUN_FILES_OUTSIDE_PLACES_H
@@ -19,15 +23,17 @@
 
 /* Begins as zeros. */
 struct outside_places {
-    struct map awaited; /* a job -> the number of its wishes that are open */
-    struct map mounts;  /* a job -> struct strbuf, the word list of the paths that it covers */
+    struct map awaited;  /* a job -> the number of its wishes that are open */
+    struct map mounts;   /* a job -> struct strbuf, the word list of the paths that it covers */
+    struct map received; /* the set of the tops for all jobs of which it has wished something */
     char shadow[PATH_BYTES];
     char note[PATH_BYTES]; /* of outside_places_publish() */
     enum { MOUNTS_UNTRIED, MOUNTS_WORK, MOUNTS_FAIL } mounting;
 };
 
-/* Takes a RECORD_OUTSIDE, and puts the answer into |batch|. The files then go to scratch_take(). */
-void outside_places_take(struct outside_places *places, struct scratch *scratch,
+/* Takes a RECORD_OUTSIDE, and puts the answer into |batch|. The files then go to scratch_take().
+ * Returns true if a renewal brings a file that only later trees and mounts will show. */
+bool outside_places_take(struct outside_places *places, struct scratch *scratch,
                          const struct record *record, struct strbuf *batch);
 /* True while files for |job|, or for all jobs, are on their way. */
 bool outside_places_await(const struct outside_places *places, uint64_t job);

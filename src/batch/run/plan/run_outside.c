@@ -8,6 +8,7 @@
 #include "run/util/tree.h"
 
 constexpr uint64_t REST_FACTOR = 10;
+constexpr uint64_t RENEWED_BYTES_PER_US = 2; /* a growing file must not go out with each job */
 
 struct inquiry {
     struct outside_source source;
@@ -56,7 +57,8 @@ static void end_inquiry(struct inquiry *inquiry)
     strbuf_fini(&inquiry->apart);
 }
 
-void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job)
+static void offer(const struct plan *plan, struct site *site, const struct binding *job,
+                  bool is_renewal)
 {
     struct inquiry inquiry;
     if (plan_is_at_home(plan, site))
@@ -64,9 +66,15 @@ void run_outside_offer(const struct plan *plan, struct site *site, const struct 
     begin_inquiry(&inquiry, plan, job);
     inquiry.source.omits_home = plan_shares_home(plan, site);
     inquiry.request.read_only = job ? nullptr : &plan->read_only.names;
+    inquiry.request.is_renewal = is_renewal;
     outside_files_offer(&inquiry.source, inquiry.request, job ? job->number : 0, &site->offers,
                         &site->sender);
     end_inquiry(&inquiry);
+}
+
+void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job)
+{
+    offer(plan, site, job, false);
 }
 
 /* The looks take at most a tenth of the time. */
@@ -95,15 +103,18 @@ void run_outside_renew(const struct plan *plan, struct site *site,
     if (map_get_flags(&editions->offered, (uintptr_t)site) == editions->count)
         return;
     need_memory(map_put_flags(&editions->offered, (uintptr_t)site, editions->count) == 0);
-    run_outside_offer(plan, site, nullptr);
+    offer(plan, site, nullptr, true);
 }
 
 void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,
-                        bool is_current)
+                        bool is_current, struct outside_editions *editions)
 {
     const struct outside_source source = {
         .folders = &plan->folders, .home = plan_home(plan), .root = plan->root};
-    outside_files_answer(&source, wish, is_current, &site->offers, &site->sender);
+    const uint64_t sent_bytes = outside_files_answer(&source, wish, is_current, &site->offers,
+                                                     &site->sender);
+    if (!wish->number && map_get_flags(&editions->offered, (uintptr_t)site))
+        editions->look_us = MAX_OF(editions->look_us, now_us() + sent_bytes / RENEWED_BYTES_PER_US);
 }
 
 void run_outside_list(const struct plan *plan, const struct binding *job, uint64_t limit_bytes,

@@ -19,7 +19,7 @@ void run_outside_renew(const struct plan *plan, struct site *site,
                        struct outside_editions *editions);
 /* Takes a RECORD_OUTSIDE, as outside_files_answer() does. */
 void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,
-                        bool is_current);
+                        bool is_current, struct outside_editions *editions);
 /* For a detached run, as outside_files_list(). */
 void run_outside_list(const struct plan *plan, const struct binding *job, uint64_t limit_bytes,
                       struct strbuf *paths);

@@ -346,7 +346,8 @@ static void take_record(struct worker *worker, const struct record *record)
         }
         break;
     case RECORD_OUTSIDE:
-        outside_places_take(&place->outside, &place->scratch, record, place->batch);
+        if (outside_places_take(&place->outside, &place->scratch, record, place->batch))
+            place->copy.edition++;
         worker->send_us = 0;
         break;
     case RECORD_READ_ONLY:
