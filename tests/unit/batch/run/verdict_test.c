@@ -27,12 +27,12 @@ struct story {
     const char *uses;
     const char *message; /* a part of it; nullptr = the verdict is good */
     const char *per_host;
-    bool is_bare, is_fatal;
-    bool shares_d; /* bob/d is ann/d, and another job rewrites its k before the trial */
     /* Files as above, which are written after the uses. The judge believes that the uses came
      * later still, unless it |is_told_the_time| of the evidence. */
     const char *later;
     bool is_told_the_time;
+    bool is_bare, is_fatal;
+    bool shares_d; /* bob/d is ann/d, and another job rewrites its k before the trial */
 };
 
 #define NUMPY(home, version)                                                                       \
