@@ -14,7 +14,6 @@
 #include "base/shell_status.h"
 #include "os/clock.h"
 #include "run/controller/cuts.h"
-#include "run/plan/run_outside.h"
 #include "run/output/last_output.h"
 #include "wire/tid.h"
 
@@ -642,8 +641,7 @@ static void take_record(struct dispatch *dispatch, struct remote *remote,
         notes_tell(&dispatch->notes, display, remote->site.name, record);
         break;
     case RECORD_OUTSIDE:
-        run_outside_answer(dispatch->plan, &remote->site, record, job || !record->number,
- &dispatch->folders.outside);
+        host_folders_take_wish(&dispatch->folders, &remote->site, record, job || !record->number);
         break;
     case RECORD_MIRROR:
         take_folder(dispatch, remote, record);

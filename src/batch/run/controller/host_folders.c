@@ -216,6 +216,12 @@ int host_folders_renew(struct host_folders *folders, struct site *site, const st
     return renewal_send(&folders->copies, plan, site, job, problem);
 }
 
+void host_folders_take_wish(struct host_folders *folders, struct site *site,
+                            const struct record *wish, bool is_current)
+{
+    run_outside_answer(folders->snapshot.plan, site, wish, is_current, &folders->outside);
+}
+
 void host_folders_take_opened(struct host_folders *folders, const struct record *record)
 {
     struct strbuf names = record_text(record);

@@ -72,6 +72,9 @@ bool host_folders_take(struct host_folders *folders, struct site *site, const st
                        struct strbuf *problem);
 /* Adds a slice of its upload to the batch of |site|. Returns true if more can follow at once. */
 bool host_folders_upload(struct host_folders *folders, struct site *site, struct strbuf *error);
+/* Takes a RECORD_OUTSIDE, as run_outside_answer() does. */
+void host_folders_take_wish(struct host_folders *folders, struct site *site,
+                            const struct record *wish, bool is_current);
 /* The body of a RECORD_OPENED. */
 void host_folders_take_opened(struct host_folders *folders, const struct record *record);
 /* In each turn, after the hosts are decided; the inventory |is_awaited| if one must wait. Calls
