@@ -213,7 +213,10 @@ static bool start_service(const struct launch *launch, struct strbuf *answer)
         words_add(&options, "--same-path");
     WORDS_EACH(path, &launch->read_only) {
         const char *home = str_has_prefix(path, "~/") ? getenv("HOME") : nullptr;
-        text_addf(&options, "--read-only%c%s%s%c", 0, home ? home : "", home ? path + 1 : path, 0);
+        words_add(&options, "--read-only");
+        if (home)
+            text_addf(&options, "%s", home);
+        words_add(&options, home ? path + 1 : path);
     }
     if (launch->has_ranks)
         words_add(&options, launch->is_copy_implied ? "--limited" : "--may-be-home");
