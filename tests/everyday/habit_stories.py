@@ -28,6 +28,7 @@ STORIES = [
           """}, [r"printf '#!/bin/sh\nsleep 0.5; echo $1\n' >~/tool; chmod +x ~/tool",
                  "ATTEMPTS=2 each ./job {1..6}"], places="alone beside",
           warnings=["pvm run: north gets no jobs: job . looked for ~/tool, .*",
+                    "pvm run: north gets no jobs for 1 min: they fail there and succeed .*",
                     r"pvm run: only \S+ can run the jobs, so the run pauses while .*"]),
     Story("skip_the_steps_of_a_failed_attempt", "run detached", {"job": """
               #!/bin/sh
