@@ -115,9 +115,10 @@ def test_detached_tasks_in_a_shared_directory_get_read_only_data(vm, north, laun
 
 
 def test_detached_tasks_get_read_only_data_by_its_absolute_path(vm, north):
-    vm.sh("""echo 1 >in; echo 2 >~/k; pvm -np 1 -S north --no-local --detach --name a \\
-                 --read-only $PWD/in --read-only=$HOME/k sh -c 'cat in ~/k' >&2
-             pvm runs a wait >&2; pvm runs a fetch; pvm runs a remove >&2""", out="1\n2\n")
+    vm.sh("""echo 1 >in; echo 2 >~/k; echo 3 >~/l
+             pvm -np 1 -S north --no-local --detach --name a --read-only $PWD/in \\
+                 --read-only=$HOME/k --read-only $PWD/../l sh -c 'cat in ~/k ~/l' >&2
+             pvm runs a wait >&2; pvm runs a fetch; pvm runs a remove >&2""", out="1\n2\n3\n")
 
 
 def test_read_only_data_covers_the_version_of_the_host(vm, north):

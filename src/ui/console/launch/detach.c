@@ -80,8 +80,10 @@ static void add_job_hosts(const struct job_hosts *hosts, struct strbuf *options)
 /* The job's host has the directory and the home elsewhere. */
 static void add_portable_path(const char *path, struct strbuf *options)
 {
-    char here[PATH_BYTES];
+    char here[PATH_BYTES], real[PATH_BYTES];
     const char *home = getenv("HOME");
+    if (*path == '/' && strstr(path, "/../") && realpath(path, real))
+        path = real;
     if (getcwd(here, sizeof(here)) && path_lies_in(path, here) &&
         !(home && path_lies_in(home, here)))
         text_addf(options, ".%s%c", path + strlen(here), 0);
