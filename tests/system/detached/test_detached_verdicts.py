@@ -99,18 +99,36 @@ def test_the_controller_judges_the_directory(vm, north, line, output):
           output)
 
 
-@pytest.mark.faults
-def test_a_verdict_survives_a_takeover(vm, hosts, north):
-    vm.write("scale", SCALE.replace("until", "k=$(cat ~/data/k); until"))
-    vm.sh(f"{DETACH} --no-local -S north,south -j 1 ./scale ::: 1 2 3")
-    await_loss(north)
+def open_gates_after_a_takeover(vm, hosts):
     for pid in vm.processes():
         if pvmtest.words_of(pid)[1:2] in (["--controller"], ["--standby"]):
             pvmtest.end_pid(pid)
     detached_runs.places(vm, "r")
     for host in hosts.values():
         host.write(".gates/go", "")
+
+
+@pytest.mark.faults
+def test_a_verdict_survives_a_takeover(vm, hosts, north):
+    vm.write("scale", SCALE.replace("until", "k=$(cat ~/data/k); until"))
+    vm.sh(f"{DETACH} --no-local -S north,south -j 1 ./scale ::: 1 2 3")
+    await_loss(north)
+    open_gates_after_a_takeover(vm, hosts)
     vm.sh("pvm runs r wait && pvm runs r fetch && pvm runs r remove >&2", "10\n20\n30\n")
+
+
+@pytest.mark.faults
+def test_a_takeover_leaves_data_on_a_shared_disk_writable(vm, hosts, north):
+    log = north.home.with_name("shared") / "log"
+    write(log, "")
+    vm.write("add", "#!/bin/sh\necho >>$1 || exit\n"
+                    "until [ -e ~/.gates/go ]; do sleep 0.02; done\n")
+    vm.sh(f"{DETACH} --no-local -S north -j 1 --per-host {log} --read-only {log.parent} "
+          f"./add {log} ::: 1 2 3")
+    pvmtest.wait_until(log.read_text, "the first job runs")
+    open_gates_after_a_takeover(vm, hosts)
+    vm.sh("pvm runs r wait && pvm runs r remove")
+    assert log.read_text() == "\n" * 3
 
 
 def test_an_edit_does_not_reach_some_of_the_jobs(vm, north):

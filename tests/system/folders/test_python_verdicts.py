@@ -279,6 +279,18 @@ def test_sync_folder_raises_for_changed_data_beside_the_directory(vm):
     assert done.out == "100\n" and "running workers cannot get again" in done.err
 
 
+def test_sync_folder_accepts_a_result_among_the_data_beside_the_directory(vm):
+    done = vm.python(HEAD + """
+    sh("mkdir ../tables; echo 1 >../tables/k")
+    with pvm.Executor(1, hosts=["south"], read_only="../tables") as ex:
+        there = ex.options(host="south")
+        there.submit(sh, "cat ../tables/k >../tables/out").result()
+        ex.sync_folder()
+        print(there.submit(sh, "cat ../tables/out").result())
+    """)
+    assert done.out == "1\n"
+
+
 def test_a_job_raises_for_a_wrong_file_outside_the_home(vm, south):
     """/mnt stands for a disk that both computers have for themselves."""
     south.as_root("mount -t tmpfs -o mode=777 none /mnt; echo 1 | tee /mnt/same >/mnt/other")

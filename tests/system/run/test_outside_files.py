@@ -38,6 +38,9 @@ LINES = [
         RUN --read-only ../d ./s ::: ../d; RUN --read-only $UP/d ./s $UP/d ::: 1
         script t "./s ~/$name/d"; SOUTH --read-only $UP/d ./t ::: 1
         lent; ls ~/south/home | grep -c $name""", "1\na\n" * 3 + "0\n", 1, QUIET),
+    ("""mkdir ../d; : >../d/f; added() { until grep -qs $1 ../d/log; do sleep .02; done; }
+        { echo 1; added 1; echo 2; } | RUN --read-only ../d 'echo {} >>../d/log'; cat ../d/log""",
+     "1\n2\n", 0, QUIET),
     ("RUN --read-only .. true ::: 1", "", 255, "hold this directory or your home"),
     # Another version, or a place in which the user cannot write.
     ("""mkdir ../d; echo new >../d/f; there d; echo older | tee ~/north$UP/d/{f,g} >/dev/null
@@ -78,7 +81,7 @@ def common_desk(build):
         pytest.skip("no user namespaces")
     with Desk(build) as desk:
         hosts = Hosts(desk)
-        hosts.make("north")
+        hosts.make("north").write(".pvmprofile", "export PVM_HOST_GPUS=1\n")
         hosts.make("south").as_root("echo 1 >/proc/sys/user/max_user_namespaces")  # for the login
         desk.start().sh("pvm add north south")
         yield desk
@@ -94,10 +97,10 @@ def test_line(corner, line, out, status, err):
     corner.sh(PRELUDE + line, out, status, err)
 
 
-def start_reader(desk, name, path):
+def start_reader(desk, name, path, options=""):
     """Returns a run on north whose job has begun, and reads |path| once release() is called."""
     gate = desk.home / "north" / name
-    run = desk.begin(f"{RUN} --per-host '{gate}*' ': >{gate}.on; "
+    run = desk.begin(f"{RUN} {options} --per-host '{gate}*' ': >{gate}.on; "
                      f"until [ -e {gate}.go ]; do sleep .02; done; cat {{}}' ::: {path}")
     pvmtest.wait_until(lambda: gate.with_suffix(".on").exists(), "the job runs")
     return run
@@ -156,6 +159,18 @@ def test_later_jobs_get_the_new_version_of_a_lent_file(corner, words):
     corner.sh(f"""{{ echo /dev/null; until [ -s ../out$$ ]; do sleep .02; done
                      echo newer >{path}; echo /dev/null; }} | {RUN} {words} >../out$$
                   cat ../out$$""", "a\nnewer\n")
+
+
+def test_the_first_job_gets_an_edit_that_follows_the_loan(corner):
+    """It waits for the only GPU, which another run has."""
+    path, lent = make_input(corner)
+    holder = start_reader(corner, "holder", "/dev/null", "--gpus 1")
+    run = corner.begin(f"{RUN} --gpus 1 --read-only {path} cat {path} ::: /dev/null")
+    pvmtest.wait_until(lambda: lent.exists() and lent.read_text(), "the file is lent")
+    path.write_text("newer\n")
+    release(corner, "holder")
+    corner.end(holder, "", err=None)
+    corner.end(run, "newer\n", err=None)
 
 
 def test_a_lent_file_goes_when_its_run_is_killed(corner):

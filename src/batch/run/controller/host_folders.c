@@ -174,6 +174,7 @@ bool host_folders_decide(struct host_folders *folders, struct site *site)
 {
     const struct plan *plan = folders->snapshot.plan;
     const struct strbuf *inventory = &folders->copies.inventory;
+    run_outside_follow(plan, site, &folders->outside);
     strbuf_fini(&site->remark);
     if (site->shortage.length > 0) {
         text_append(&site->remark, &site->shortage);

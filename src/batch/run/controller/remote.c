@@ -140,8 +140,10 @@ void remote_send_files(struct remote *remote, const struct plan *plan, uint64_t 
     } else {
         plan_send_inventory(site);
     }
-    if (problem->length == 0) /* an earlier controller may have left its wish unanswered */
+    if (problem->length == 0 && (is_new || remote->edition != edition))
         run_outside_offer(plan, site, NULL);
+    else if (problem->length == 0)
+        run_outside_take_over(plan, site);
     remote->awaits_setup = false;
     remote->edition = edition;
 }

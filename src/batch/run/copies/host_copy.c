@@ -6,7 +6,6 @@
 #include "os/clock.h"
 #include "run/copies/verdicts.h"
 #include "run/files/named_files.h"
-#include "run/files/outside_files.h"
 #include "run/protocol/machine.h"
 #include "run/util/tree.h"
 #include "system/folder_mark.h"
@@ -70,7 +69,7 @@ static void list_named(const struct hub *hub, struct strbuf *paths)
 
 /* Tasks on a host that shares the directory start unasked, unless they are watched or their copies
  * are ordered. */
-void host_copy_offer_outside(struct host_copy *copy, bool is_renewal)
+void host_copy_offer_outside(struct host_copy *copy, enum outside_occasion occasion)
 {
     const struct hub *hub = copy->hub;
     if (copy->is_waived || copy->outer)
@@ -81,11 +80,10 @@ void host_copy_offer_outside(struct host_copy *copy, bool is_renewal)
     if (copy->shared.length == 0 || !hub->address.is_named_only ||
         hub->address.watching == FOLDER_WATCHES_ALL)
         list_named(hub, &named);
-    outside_files_offer(&source,
-                        (struct outside_request){&named, &hub->read_only.names, is_renewal}, 0,
-                        &copy->offers, &copy->sender);
+    const struct outside_request request = {&named, &hub->read_only.names, occasion};
+    outside_files_offer(&source, request, 0, &copy->offers, &copy->sender);
     copy->is_busy = copy->offers.length > 0;
-    if (!copy->is_busy && copy->shared.length > 0 && !is_renewal) {
+    if (!copy->is_busy && copy->shared.length > 0 && occasion == OUTSIDE_FIRST) {
         copy_put(sender_tail(&copy->sender), COPY_SUPPLIED, 0, "");
         copy->is_busy = true;
     }
@@ -285,7 +283,7 @@ static void take_text(struct host_copy *copy, const struct record *record,
         copy->is_waived = (int)record->type == COPY_WAIVED;
         copy->is_bare = copy->is_mount || (copy->hub->address.is_named_only && record->number == 0);
         copy->is_busy = false;
-        host_copy_offer_outside(copy, false);
+        host_copy_offer_outside(copy, OUTSIDE_FIRST);
         if (!*text)
             host_copy_send_folder(copy);
         break;

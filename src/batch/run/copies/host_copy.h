@@ -6,6 +6,7 @@
 
 #include "run/copies/arrivals.h"
 #include "run/copies/hub.h"
+#include "run/files/outside_files.h"
 #include "run/mirror/upload.h"
 #include "run/protocol/copy_records.h"
 
@@ -62,7 +63,7 @@ bool host_copy_is_open(const struct host_copy *copy);
 /* Sites with the same number see the same files. That of the user's folder is 0. */
 uint32_t host_copy_place(const struct host_copy *copy);
 /* Sends what the host lacks of the files from outside the directory, or has in an old version. */
-void host_copy_offer_outside(struct host_copy *copy, bool is_renewal);
+void host_copy_offer_outside(struct host_copy *copy, enum outside_occasion occasion);
 /* Sends the present folder, or sets |failure|. */
 void host_copy_send_folder(struct host_copy *copy);
 /* Ends the upload to a host that has no copy yet. */

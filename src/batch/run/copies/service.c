@@ -245,7 +245,7 @@ static void renew_copies(struct service *service)
         if (copy->failure.length > 0 || copy->is_closing)
             continue;
         if (copy->place.length + copy->shared.length > 0)
-            host_copy_offer_outside(copy, true);
+            host_copy_offer_outside(copy, OUTSIDE_RENEWAL);
         if (!host_copy_is_open(copy))
             continue;
         arrivals_note_sync(&copy->arrivals);

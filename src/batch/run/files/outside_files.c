@@ -248,8 +248,8 @@ void outside_files_offer(const struct outside_source *source, struct outside_req
     struct strbuf body = {};
     if (offer.length > 0) {
         record_put(offers, RECORD_OUTSIDE, job, offer.text, offer.length);
-        if (request.is_renewal)
-            record_put(&body, RECORD_RECALL, 0, nullptr, 0);
+        if (request.occasion != OUTSIDE_FIRST)
+            record_put(&body, RECORD_RECALL, request.occasion, nullptr, 0);
         text_append(&body, &offer);
         record_put(sender_tail(sender), RECORD_OUTSIDE, job, body.text, body.length);
     }

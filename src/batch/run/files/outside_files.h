@@ -7,8 +7,8 @@
  *
  *   the offer    a RECORD_FILE_BEGIN for each entry, whose number is its size. The role is
  *                FILE_INPUT for --read-only, where a directory comes before its content, and else
- *                FILE_SPARE. The name is absolute, or begins with "~/" or "../". A renewal
- *                begins with a RECORD_RECALL, which has no index.
+ *                FILE_SPARE. The name is absolute, or begins with "~/" or "../". A later offer
+ *                begins with a RECORD_RECALL, which has no index; its number is the occasion.
  *   the wish     a RECORD_FILE_BEGIN for each entry that the host wants. Its number is the entry's
  *                index, and its body the name under which the entry is to be sent.
  *   none         behind the files, unless the wish was empty.
@@ -29,11 +29,17 @@ struct outside_source {
     bool omits_neighbours;         /* ../NAME means something else there */
 };
 
+enum outside_occasion {
+    OUTSIDE_FIRST,
+    OUTSIDE_RENEWAL,  /* the host is to replace only what it got earlier */
+    OUTSIDE_TAKEOVER, /* for a host whose wish an earlier controller has left unanswered */
+};
+
 /* The paths to offer. Either list may be nullptr. */
 struct outside_request {
     const struct strbuf *named;     /* paths of run/files/named_files.h */
     const struct strbuf *read_only; /* the names of run/files/read_only.h */
-    bool is_renewal;                /* the host is to replace only what it got earlier */
+    enum outside_occasion occasion;
 };
 
 /* Appends the absolute paths of the files that an offer would have, for a detached run to store.

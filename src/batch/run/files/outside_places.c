@@ -4,6 +4,7 @@
 
 #include "base/mem.h"
 #include "run/files/named_files.h"
+#include "run/files/outside_files.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
 #include "system/file.h"
@@ -107,12 +108,13 @@ static bool is_blocked(const struct choice *choice, const struct entry *entry)
            !find_gap(entry->name, (char[PATH_BYTES]){0});
 }
 
-static bool is_in_tree(const struct choice *choice, const struct entry *entry, uint64_t job)
+static enum finding look_in_tree(const struct choice *choice, const struct entry *entry,
+                                 uint64_t job)
 {
     char top[PATH_BYTES], path[PATH_BYTES], reached[PATH_BYTES];
     path_format(path, "%s%s", scratch_tree(choice->scratch, job, top),
                 path_reached(choice->scratch->folder, entry->name, reached));
-    return look_at(entry, path) == FOUND_SAME;
+    return look_at(entry, path);
 }
 
 /* ---- the shadow ---- */
@@ -174,8 +176,11 @@ static void consider_entry(struct choice *choice, const struct entry *entry, con
         is_wished = scratch_borrow(choice->scratch, choice->job, path) &&
                     is_wanted(choice, entry, path) &&
                     (*root || entry->note.role == FILE_INPUT || !is_blocked(choice, entry));
+    else if (choice->is_renewal)
+        is_wished = look_in_tree(choice, entry, 0) == FOUND_OTHER;
     else
-        is_wished = !is_in_tree(choice, entry, 0) && !is_in_tree(choice, entry, choice->job);
+        is_wished = look_in_tree(choice, entry, 0) != FOUND_SAME &&
+                    look_in_tree(choice, entry, choice->job) != FOUND_SAME;
     if (is_wished)
         record_put(&choice->wish, RECORD_FILE_BEGIN, choice->index, path, strlen(path));
     choice->index++;
@@ -209,14 +214,14 @@ static void consider_top(struct choice *choice, const struct entry *top, struct 
         choice->outdates = true;
 }
 
-static bool take_renewal_mark(struct rd *offer)
+static enum outside_occasion take_occasion(struct rd *offer)
 {
     struct rd rest = *offer;
     struct record first;
     if (!record_next(&rest, &first) || first.type != RECORD_RECALL)
-        return false;
+        return OUTSIDE_FIRST;
     *offer = rest;
-    return true;
+    return first.number == OUTSIDE_RENEWAL ? OUTSIDE_RENEWAL : OUTSIDE_TAKEOVER;
 }
 
 static void count_awaited(struct outside_places *places, uint64_t job, unsigned count)
@@ -237,8 +242,11 @@ bool outside_places_take(struct outside_places *places, struct scratch *scratch,
         count_awaited(places, choice.job, MAX_OF(open_count, 1) - 1);
         return false;
     }
-    choice.is_renewal = take_renewal_mark(&offer);
-    for (struct entry top; read_entry(scratch, &offer, &top);) {
+    const enum outside_occasion occasion = take_occasion(&offer);
+    const bool is_needless = occasion == OUTSIDE_TAKEOVER && places->has_chosen;
+    choice.is_renewal = occasion == OUTSIDE_RENEWAL;
+    places->has_chosen |= !choice.job;
+    for (struct entry top; !is_needless && read_entry(scratch, &offer, &top);) {
         if (choice.is_renewal && !can_renew(&choice, &top))
             skip_top(&choice, &top, &offer);
         else
@@ -308,6 +316,8 @@ void outside_places_release(struct outside_places *places, uint64_t job)
 
 void outside_places_begin_anew(struct outside_places *places)
 {
+    if (map_get_flags(&places->awaited, 0))
+        places->has_chosen = false;
     map_fini(&places->awaited);
 }
 

@@ -12,7 +12,7 @@
  *
  * A renewal concerns only the tops of which the host has got something, and makes no new mount: its
  * own version may lie on a shared disk, and differ because jobs are writing there. It also leaves a
- * named ../NAME alone, which jobs may write.
+ * named ../NAME alone, and adds no file beside the copy: both may be what the jobs are writing.
  *
  * A host without such mounts does without the named file, and is unfit for the read-only data.
  */
@@ -29,6 +29,7 @@ struct outside_places {
     char shadow[PATH_BYTES];
     char note[PATH_BYTES]; /* of outside_places_publish() */
     enum { MOUNTS_UNTRIED, MOUNTS_WORK, MOUNTS_FAIL } mounting;
+    bool has_chosen; /* from the offer for all jobs, and no controller has dropped that wish */
 };
 
 /* Takes a RECORD_OUTSIDE, and puts the answer into |batch|. The files then go to scratch_take().

@@ -58,7 +58,7 @@ static void end_inquiry(struct inquiry *inquiry)
 }
 
 static void offer(const struct plan *plan, struct site *site, const struct binding *job,
-                  bool is_renewal)
+                  enum outside_occasion occasion)
 {
     struct inquiry inquiry;
     if (plan_is_at_home(plan, site))
@@ -66,7 +66,7 @@ static void offer(const struct plan *plan, struct site *site, const struct bindi
     begin_inquiry(&inquiry, plan, job);
     inquiry.source.omits_home = plan_shares_home(plan, site);
     inquiry.request.read_only = job ? nullptr : &plan->read_only.names;
-    inquiry.request.is_renewal = is_renewal;
+    inquiry.request.occasion = occasion;
     outside_files_offer(&inquiry.source, inquiry.request, job ? job->number : 0, &site->offers,
                         &site->sender);
     end_inquiry(&inquiry);
@@ -74,7 +74,12 @@ static void offer(const struct plan *plan, struct site *site, const struct bindi
 
 void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job)
 {
-    offer(plan, site, job, false);
+    offer(plan, site, job, OUTSIDE_FIRST);
+}
+
+void run_outside_take_over(const struct plan *plan, struct site *site)
+{
+    offer(plan, site, nullptr, OUTSIDE_TAKEOVER);
 }
 
 /* The looks take at most a tenth of the time. */
@@ -94,16 +99,28 @@ static void look_for_changes(const struct plan *plan, struct outside_editions *e
     editions->look_us = began_us + (now_us() - began_us) * REST_FACTOR;
 }
 
+static bool gets_renewals(const struct plan *plan, const struct site *site)
+{
+    return !plan->root && !plan_is_at_home(plan, site);
+}
+
+void run_outside_follow(const struct plan *plan, const struct site *site,
+                        struct outside_editions *editions)
+{
+    if (gets_renewals(plan, site) && !editions->look_us)
+        look_for_changes(plan, editions);
+}
+
 void run_outside_renew(const struct plan *plan, struct site *site,
                        struct outside_editions *editions)
 {
-    if (plan->root || plan_is_at_home(plan, site))
+    if (!gets_renewals(plan, site))
         return;
     look_for_changes(plan, editions);
     if (map_get_flags(&editions->offered, (uintptr_t)site) == editions->count)
         return;
     need_memory(map_put_flags(&editions->offered, (uintptr_t)site, editions->count) == 0);
-    offer(plan, site, nullptr, true);
+    offer(plan, site, nullptr, OUTSIDE_RENEWAL);
 }
 
 void run_outside_answer(const struct plan *plan, struct site *site, const struct record *wish,

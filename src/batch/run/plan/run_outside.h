@@ -14,6 +14,11 @@ struct outside_editions {
 
 /* Offers the files of |job|, or with nullptr those for all jobs. */
 void run_outside_offer(const struct plan *plan, struct site *site, const struct binding *job);
+/* Offers those for all jobs to the worker of an earlier controller. */
+void run_outside_take_over(const struct plan *plan, struct site *site);
+/* Before the first offer to |site|: her changes count from now on. */
+void run_outside_follow(const struct plan *plan, const struct site *site,
+                        struct outside_editions *editions);
 /* Before a job goes to |site|: offers those for all jobs again if she has changed them. */
 void run_outside_renew(const struct plan *plan, struct site *site,
                        struct outside_editions *editions);
