@@ -268,11 +268,13 @@ def test_sync_folder_sends_read_only_data_from_outside_again(vm, south, is_share
     assert done.out == "old\nnewer\n"
 
 
-def test_sync_folder_raises_for_changed_data_beside_the_directory(vm):
-    done = vm.python(HEAD + """
-    with pvm.Executor(1, hosts=["south"], read_only="../k.txt") as ex:
-        print(ex.options(host="south").submit(sh, "cat ../k.txt").result())
-        sh("echo 7 >../k.txt")
+@pytest.mark.parametrize("name", ["k", "added"])
+def test_sync_folder_raises_for_changed_data_beside_the_directory(vm, name):
+    done = vm.python(HEAD + f"""
+    sh("mkdir ../tables; echo 100 >../tables/k")
+    with pvm.Executor(1, hosts=["south"], read_only="../tables") as ex:
+        print(ex.options(host="south").submit(sh, "cat ../tables/k").result())
+        sh("echo 7 >../tables/{name}")
         ex.sync_folder()
         print("synced")
     """, status=1)
@@ -285,6 +287,7 @@ def test_sync_folder_accepts_a_result_among_the_data_beside_the_directory(vm):
     with pvm.Executor(1, hosts=["south"], read_only="../tables") as ex:
         there = ex.options(host="south")
         there.submit(sh, "cat ../tables/k >../tables/out").result()
+        sh("mkdir ../tables/__pycache__; echo >../tables/__pycache__/m.pyc")
         ex.sync_folder()
         print(there.submit(sh, "cat ../tables/out").result())
     """)

@@ -41,6 +41,9 @@ LINES = [
     ("""mkdir ../d; : >../d/f; added() { until grep -qs $1 ../d/log; do sleep .02; done; }
         { echo 1; added 1; echo 2; } | RUN --read-only ../d 'echo {} >>../d/log'; cat ../d/log""",
      "1\n2\n", 0, QUIET),
+    ("""mkdir ../d; echo a >../d/f.in; made() { until [ -s ../d/$1 ]; do sleep .02; done; }
+        { echo 1; made 1; echo 2; made 2; echo 3; } | RUN --read-only ../d 'cat ../d/*.in >../d/{}'
+        cat ../d/[123]""", "a\n" * 3, 0, QUIET),
     ("RUN --read-only .. true ::: 1", "", 255, "hold this directory or your home"),
     # Another version, or a place in which the user cannot write.
     ("""mkdir ../d; echo new >../d/f; there d; echo older | tee ~/north$UP/d/{f,g} >/dev/null
@@ -159,6 +162,15 @@ def test_later_jobs_get_the_new_version_of_a_lent_file(corner, words):
     corner.sh(f"""{{ echo /dev/null; until [ -s ../out$$ ]; do sleep .02; done
                      echo newer >{path}; echo /dev/null; }} | {RUN} {words} >../out$$
                   cat ../out$$""", "a\nnewer\n")
+
+
+@pytest.mark.parametrize("use", ["cat NEAR/*", "cat NEAR/added NEAR/in 2>/dev/null"])
+def test_a_job_that_lacks_a_file_added_beside_the_directory_has_a_bad_verdict(corner, use):
+    path, _ = make_input(corner)
+    near = os.path.relpath(path.parent, corner.folder)
+    corner.sh(f"""{{ echo 1; until [ -s ../out$$ ]; do sleep .02; done; echo b >{near}/added; echo 2
+                  }} | {RUN} --read-only {near} '{use.replace("NEAR", near)}; : {{}}' >../out$$""",
+              status=255, err="added")
 
 
 def test_the_first_job_gets_an_edit_that_follows_the_loan(corner):

@@ -205,7 +205,8 @@ static void take_outside(struct agent *agent, const struct record *record)
         scratch_take(scratch, record);
         return;
     }
-    if (outside_places_take(&place->outside, scratch, record, place->batch))
+    if (outside_places_take(&place->outside, scratch, record, place->batch) ||
+        place->outside.withheld.count > 0)
         text_fail(&place->problem,
                   "you have changed read-only data that running workers cannot get again: a path "
                   "that begins with ../, or a single file that covers the host's own; name a "

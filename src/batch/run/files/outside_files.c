@@ -9,6 +9,7 @@
 #include "os/ssh_keys.h"
 #include "run/files/read_only.h"
 #include "run/options/per_host.h"
+#include "run/storing/placement.h"
 #include "run/util/folder.h"
 #include "run/util/same_path.h"
 #include "run/util/tree.h"
@@ -24,6 +25,7 @@ struct search {
     struct map seen; /* path_key() of names */
     struct ssh_keys keys;
     bool has_keys;
+    bool omits_results;
     const char *top; /* the name of the read-only data that are being walked */
 };
 
@@ -170,8 +172,10 @@ static void add_read_only_entry(void *context, const char *path, const char *bel
                                 const struct stat *status)
 {
     struct search *search = context;
-    add_entry(search, path_format((char[PATH_BYTES]){0}, "%s%s", search->top, below), status,
-              FILE_INPUT);
+    char name[PATH_BYTES];
+    path_format(name, "%s%s", search->top, below);
+    if (!search->omits_results || *name != '.' || !placement_has_file(status))
+        add_entry(search, name, status, FILE_INPUT);
 }
 
 static bool is_named_by_path(const struct strbuf *named, const char *path)
@@ -204,7 +208,9 @@ static void add_read_only(struct search *search, const char *name, const struct 
 static struct strbuf make_offer(const struct outside_source *source, struct outside_request request,
                                 uint64_t limit_bytes)
 {
-    struct search search = {.source = source, .left_bytes = limit_bytes};
+    struct search search = {.source = source,
+                            .left_bytes = limit_bytes,
+                            .omits_results = request.occasion == OUTSIDE_RENEWAL};
     if (request.read_only)
         WORDS_EACH(name, request.read_only)
             add_read_only(&search, name, request.named);

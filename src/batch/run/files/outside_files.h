@@ -31,7 +31,7 @@ struct outside_source {
 
 enum outside_occasion {
     OUTSIDE_FIRST,
-    OUTSIDE_RENEWAL,  /* the host is to replace only what it got earlier */
+    OUTSIDE_RENEWAL,  /* the host is to replace what it got earlier; results are left out */
     OUTSIDE_TAKEOVER, /* for a host whose wish an earlier controller has left unanswered */
 };
 

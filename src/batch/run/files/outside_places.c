@@ -3,6 +3,8 @@
 #include "run/files/outside_places.h"
 
 #include "base/mem.h"
+#include "base/program.h"
+#include "os/ignore.h"
 #include "run/files/named_files.h"
 #include "run/files/outside_files.h"
 #include "run/util/same_path.h"
@@ -164,6 +166,25 @@ static bool choose_shadow(const struct choice *choice, const struct entry *top, 
 
 /* ---- the wish ---- */
 
+/* Editors and Python leave such files by themselves. */
+static bool is_litter(const char *name)
+{
+    return *program_last_name(name) == '.' || strstr(name, "/" IGNORE_PYTHON_CACHE "/");
+}
+
+static bool renews_in_tree(const struct choice *choice, const struct entry *entry)
+{
+    char path[PATH_BYTES];
+    const enum finding finding = look_in_tree(choice, entry, 0);
+    if (finding == FOUND_NOTHING && S_ISREG(entry->note.mode) && !is_litter(entry->name) &&
+        !outside_places_await(choice->places, 0)) {
+        path_reached(choice->scratch->folder, entry->name, path);
+        while (*path && set_add(&choice->places->withheld, path_key(path)))
+            *strrchr(path, '/') = '\0';
+    }
+    return finding == FOUND_OTHER;
+}
+
 static void consider_entry(struct choice *choice, const struct entry *entry, const char *root)
 {
     char path[PATH_BYTES];
@@ -177,7 +198,7 @@ static void consider_entry(struct choice *choice, const struct entry *entry, con
                     is_wanted(choice, entry, path) &&
                     (*root || entry->note.role == FILE_INPUT || !is_blocked(choice, entry));
     else if (choice->is_renewal)
-        is_wished = look_in_tree(choice, entry, 0) == FOUND_OTHER;
+        is_wished = renews_in_tree(choice, entry);
     else
         is_wished = look_in_tree(choice, entry, 0) != FOUND_SAME &&
                     look_in_tree(choice, entry, choice->job) != FOUND_SAME;

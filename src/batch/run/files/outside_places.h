@@ -13,6 +13,7 @@
  * A renewal concerns only the tops of which the host has got something, and makes no new mount: its
  * own version may lie on a shared disk, and differ because jobs are writing there. It also leaves a
  * named ../NAME alone, and adds no file beside the copy: both may be what the jobs are writing.
+ * A job that misses such a withheld file gets a bad verdict.
  *
  * A host without such mounts does without the named file, and is unfit for the read-only data.
  */
@@ -26,6 +27,7 @@ struct outside_places {
     struct map awaited;  /* a job -> the number of its wishes that are open */
     struct map mounts;   /* a job -> struct strbuf, the word list of the paths that it covers */
     struct map received; /* the set of the tops for all jobs of which it has wished something */
+    struct map withheld; /* for run/verdict/scene.h */
     char shadow[PATH_BYTES];
     char note[PATH_BYTES]; /* of outside_places_publish() */
     enum { MOUNTS_UNTRIED, MOUNTS_WORK, MOUNTS_FAIL } mounting;

@@ -61,6 +61,7 @@ enum fact_flag {
     FACT_IS_SERVED = 1024,   /* all hosts had one directory, so another may have removed the file */
     FACT_CANNOT_RETURN = 1 << 24, /* --return would not find the file, or not join its lines */
     FACT_IS_FOR_OUTPUT = 1 << 25, /* a new name was to lie in the missed directory */
+    FACT_IS_WITHHELD = 1 << 26,   /* she has added a file at or below it, which was not sent */
     /* Of a FACT_LACK: */
     FACT_IS_LIBRARY = 2048, /* it is described as by a FACT_UNLOADED */
     FACT_IS_MODULE = 4096,  /* |detail| is the name of a Python package */

@@ -281,11 +281,13 @@ static void find_lacking(void *context, const char *path, const char *name,
 {
     const struct comparison *comparison = context;
     struct trial *trial = comparison->trial;
+    const unsigned flags = trial->fact->flags;
+    const bool may_be_result = flags & FACT_IS_BARE && !(flags & FACT_IS_WITHHELD);
     if (!*trial->detail && !map_get_flags(&comparison->theirs, path_key(name)) &&
         counts_in_listing(trial, path, name) &&
         file_birth_us(path, status) <
-            (trial->fact->flags & FACT_IS_BARE ? trial->judge->brief.began_us : trial->used_us) &&
-        (trial->fact->flags & FACT_IS_INSIDE || is_hers(trial->judge, path, status)))
+            (may_be_result ? trial->judge->brief.began_us : trial->used_us) &&
+        (flags & FACT_IS_INSIDE || is_hers(trial->judge, path, status)))
         str_copy(trial->detail, sizeof(trial->detail), name);
 }
 

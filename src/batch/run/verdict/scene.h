@@ -24,6 +24,9 @@ struct scene {
      * (run/files/outside_places.h). Her |programs| may run from this host's cache. */
     const struct strbuf *shown, *programs;
     const char *shadow;
+    /* The path_key() of her paths of the files that she has added to read-only data beside the
+     * copy, and of the directories above them; or nullptr. The host does not get these files. */
+    const struct map *withheld;
     /* Under --share-folder other hosts change the directory too. If it is a mount, this process
      * reaches it by the path |mount|; else that is nullptr. */
     bool has_one_directory;

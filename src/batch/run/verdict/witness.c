@@ -86,6 +86,13 @@ void witness_close(struct witness *witness)
     mem_free(witness);
 }
 
+static bool is_withheld(const struct hearing *hearing, const struct use *use)
+{
+    const struct map *withheld = hearing->around.scene->withheld;
+    return use->region == REGION_BESIDE && withheld &&
+           map_get_flags(withheld, path_key(use->there));
+}
+
 static struct fact fact_of(const struct hearing *hearing, const struct use *use,
                            enum fact_kind kind, enum open_mark mark)
 {
@@ -190,6 +197,8 @@ static void tell_listing(const struct hearing *hearing, const struct use *use)
             text_addf(&names, "/%s", entry->d_name);
     closedir(stream);
     fact.detail = names.text;
+    if (is_withheld(hearing, use))
+        fact.flags |= FACT_IS_WITHHELD;
     fact_write(&fact, hearing->evidence);
     strbuf_fini(&names);
 }
@@ -383,6 +392,14 @@ static bool is_news(struct hearing *hearing, const struct open_entry *entry)
     return set_add(&hearing->witness->told, key);
 }
 
+/* A miss or a listing that was right for an earlier job may be wrong by now. */
+static bool may_be_outdated(const struct hearing *hearing, const struct open_entry *entry)
+{
+    const struct map *withheld = hearing->around.scene->withheld;
+    return withheld && withheld->count > 0 &&
+           (entry->flags & OPEN_HAS_LISTED || has_missed(entry->flags));
+}
+
 /* Under --same-path, an environment in her project is mounted in the copy. */
 static bool is_of_inner_environment(const struct hearing *hearing, const struct use *use)
 {
@@ -402,11 +419,12 @@ static void hear_uses(struct hearing *hearing, uint32_t since)
     struct use use;
     for (const struct open_entry *entry = nullptr;
          (entry = open_record_next_changed(record, entry, since));) {
-        if (!is_news(hearing, entry) ||
+        const bool is_old = !is_news(hearing, entry);
+        if ((is_old && !may_be_outdated(hearing, entry)) ||
             location_is_among(hearing->around.scene->software, open_entry_name(record, entry)))
             continue;
         describe(hearing, entry, &use);
-        if (is_of_inner_environment(hearing, &use))
+        if ((is_old && !is_withheld(hearing, &use)) || is_of_inner_environment(hearing, &use))
             continue;
         if (use.flags & OPEN_EXISTED && imports_note_package(&witness->imports, use.here))
             continue;

@@ -210,6 +210,7 @@ static void gather_evidence(const struct watched_job *job, const struct open_rec
                                 .shown = &shown,
                                 .programs = &place->programs,
                                 .shadow = place->outside.shadow,
+                                .withheld = &place->outside.withheld,
                                 .returns_neighbours = setup->uses_scratch &&
                                                       setup->returns_new_files &&
                                                       !place->mounts_folder,
