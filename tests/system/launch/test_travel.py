@@ -180,10 +180,10 @@ def judge(outcome, keeps_own, states, fault, new):
             assert keeps_own and re.search(host + r'(, \w+)*"?: it uses its own ', said), outcome
         else:  # here the task may have begun before the compiler, and read its files later
             assert build == new or (host, fault) == ("here", "compiled again"), outcome
-    if status and keeps_own and "stale" in states.values() and re.search(STALE, said):
+    if status and fault in ERRORS and re.search(ERRORS[fault], said):
+        assert status in (1, 255) and len(results) <= 3, outcome
+    elif status and keeps_own and "stale" in states.values() and re.search(STALE, said):
         assert status == 255 and len(results) < 3, outcome
-    elif status and fault in ERRORS:
-        assert status in (1, 255) and len(results) <= 3 and re.search(ERRORS[fault], said), outcome
     else:
         assert status == 0 and len(results) == 3, outcome
     if fault not in ERRORS:
@@ -205,6 +205,13 @@ def test_the_judge(change, is_right):
     outcome = change.get("status", 0), change.get("results", RESULTS), change.get("said", "")
     assert accepts(judge, outcome, True, {"north": "absent"}, change.get("fault"),
                    "new") == is_right
+
+
+def test_the_judge_lets_a_host_report_a_stale_library_before_it_is_lost():
+    stale = "south: it uses its own lib/libbuild.so of today, which differs from yours\n"
+    for said, is_right in (stale + LOST, True), (stale, False):
+        assert accepts(judge, (1, RESULTS[:2], said), True, {"south": "stale"}, "host killed",
+                       "new") == is_right
 
 
 @pytest.mark.parametrize("seed", pvmtest.seeds(7, 56, 280))
