@@ -2,6 +2,9 @@
 """A detached run stores what its jobs have used outside their directory, and the user's computer
 judges that. Hidden directories in a home are each host's own, so they hold the
 gates."""
+import os
+import signal
+
 import pytest
 
 import detached_runs
@@ -44,10 +47,20 @@ def await_loss(holder):
     pvmtest.wait_until(lambda: b"gets no jobs" in journal_of(holder), "the run has lost a host")
 
 
+def finish_before_the_verdict(vm, host, count):
+    """A verdict on a running job ends it, and would leave no result to reject."""
+    couriers = pvmtest.wait_until(lambda: detached_runs.with_role(vm, "--courier"), "a courier")
+    courier, = couriers.values()
+    os.kill(courier, signal.SIGSTOP)
+    host.write(".gates/go", "")
+    pvmtest.wait_until(lambda: detached_runs.stored(vm, "r")[3] == count, "the jobs have ended")
+    os.kill(courier, signal.SIGCONT)
+
+
 @pytest.mark.parametrize("verb", ["wait", "follow"])
 def test_a_wrong_file_fails_the_verbs_until_a_retry(vm, north, verb):
     vm.sh(f"{DETACH} --no-local -S north --log log ./scale ::: 1 2 3")
-    north.write(".gates/go", "")
+    finish_before_the_verdict(vm, north, 3)
     vm.sh(f"pvm runs r {verb}", "", 255, "data/k")
     vm.sh("pvm runs r fetch", "", 255, "data/k")
     assert not results(vm) and "scale" not in vm.read("log")
