@@ -202,6 +202,11 @@ class Case:
         found = re.search("looked for (.*), which only the directory of that name on north ", said)
         return found and found[1] in self.stale and not os.path.lexists(found[1])
 
+    def has_placeholder(self):
+        """pvm-files(7): north has one for the same path, until its own processes end."""
+        return any(os.path.lexists(path) and not os.access(path, os.X_OK)
+                   for path in [*reversed(self.own.parents), self.own])
+
     def play(self, warnings):
         """Returns the kind of outcome."""
         os.chdir(self.folder)
@@ -217,6 +222,7 @@ class Case:
             assert is_refused, error
         told = [record.getMessage() for record in warnings.buffer]
         assert is_refused or not told, told
+        wait_until(lambda: not self.has_placeholder(), "north has removed its placeholder")
         assert (read_tree(self.own) if self.own.exists() else {}) == self.stale
         os.chdir(HOME)
         shutil.rmtree(self.folder.parent)
